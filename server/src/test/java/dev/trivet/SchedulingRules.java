@@ -69,7 +69,7 @@ final class SchedulingRules {
           "ProposeStream",
           "ProtocolDetector",
           "RaftPort",
-          "Reclaimer",
+          "ManualCompactor",
           "RootPasswordReset",
           "ScrubPass",
           "Scrubber",

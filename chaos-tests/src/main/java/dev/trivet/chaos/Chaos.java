@@ -13,7 +13,7 @@ import dev.trivet.chaos.report.Run;
 import dev.trivet.chaos.workload.HistoryWorkload;
 import dev.trivet.chaos.workload.Registers;
 import dev.trivet.common.CheckedJvms;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,7 +169,7 @@ public final class Chaos implements Callable<Integer> {
     } finally {
       System.setProperty(CheckedJvms.PROPERTY, inherited);
       if (isLitter) {
-        Folders.deleteTree(environmentOptions.folder());
+        Directories.deleteTree(environmentOptions.folder());
       }
     }
   }
@@ -209,7 +209,7 @@ public final class Chaos implements Callable<Integer> {
       }
       leftOut.forEach(left -> System.err.println("not covered: " + left));
       ChaosReport result = run(environment, possible, leftOut);
-      Run whole = WholeRun.of(result, commandLine());
+      Run whole = RunSummary.of(result, commandLine());
       switch (form) {
         case text -> result.print(System.out);
         case json -> System.out.println(JsonReport.of(whole));
@@ -217,7 +217,7 @@ public final class Chaos implements Callable<Integer> {
       if (report != null) {
         Files.writeString(report, HtmlReport.of(whole));
       }
-      return result.isKept() ? 0 : BROKEN;
+      return result.passed() ? 0 : BROKEN;
     }
   }
 

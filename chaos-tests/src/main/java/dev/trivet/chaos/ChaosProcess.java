@@ -21,20 +21,20 @@ import java.util.concurrent.TimeUnit;
 public final class ChaosProcess {
   private static final String REPORT = "report.json";
 
-  private final Path folder;
+  private final Path directory;
   private final Duration limit;
 
   /**
    * @param limit after which the run is killed and has no result
    */
-  public ChaosProcess(Path folder, Duration limit) {
-    this.folder = folder;
+  public ChaosProcess(Path directory, Duration limit) {
+    this.directory = directory;
     this.limit = limit;
   }
 
   /** The report of the run in a directory. */
-  static Path report(Path folder) {
-    return folder.resolve(REPORT);
+  static Path report(Path directory) {
+    return directory.resolve(REPORT);
   }
 
   /**
@@ -54,20 +54,20 @@ public final class ChaosProcess {
       return outcome == Outcome.BROKEN;
     }
 
-    public boolean isKept() {
+    public boolean passed() {
       return outcome == Outcome.KEPT;
     }
   }
 
   /** Runs it to its end with these arguments of {@link Chaos}. */
   public Ended run(List<String> arguments) throws IOException, InterruptedException {
-    Files.createDirectories(folder);
-    Path report = report(folder);
+    Files.createDirectories(directory);
+    Path report = report(directory);
     long begin = System.nanoTime();
     Process process =
         new ProcessBuilder(command(arguments))
             .redirectOutput(report.toFile())
-            .redirectError(folder.resolve("progress.txt").toFile())
+            .redirectError(directory.resolve("progress.txt").toFile())
             .start();
     boolean hasEnded = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
     if (!hasEnded) {
@@ -98,9 +98,9 @@ public final class ChaosProcess {
     command.addAll(
         List.of(
             "--folder",
-            folder.resolve("nodes").toString(),
+            directory.resolve("nodes").toString(),
             "--report",
-            folder.resolve("report.html").toString(),
+            directory.resolve("report.html").toString(),
             "--output",
             "json"));
     return command;
@@ -120,7 +120,7 @@ public final class ChaosProcess {
           Outcome.UNDECIDED,
           seconds,
           List.of(),
-          "no report, exit code %d: see %s".formatted(exitCode, folder.resolve("progress.txt")));
+          "no report, exit code %d: see %s".formatted(exitCode, directory.resolve("progress.txt")));
     }
   }
 }

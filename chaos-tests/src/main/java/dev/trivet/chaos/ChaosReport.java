@@ -95,9 +95,9 @@ record ChaosReport(
     }
   }
 
-  boolean isKept() {
+  boolean passed() {
     return steps.stream().allMatch(step -> step.failure().isEmpty())
-        && judgements.stream().allMatch(Judgement::isKept);
+        && judgements.stream().allMatch(Judgement::passed);
   }
 
   void print(PrintStream out) {
@@ -116,6 +116,6 @@ record ChaosReport(
       }
     }
     out.println("seed " + seed + ", " + steps.size() + " faults");
-    out.println(isKept() ? "KEPT" : "BROKEN");
+    out.println(passed() ? "KEPT" : "BROKEN");
   }
 }

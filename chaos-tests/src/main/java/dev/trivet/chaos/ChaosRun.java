@@ -13,10 +13,10 @@ import dev.trivet.chaos.environment.Node;
 import dev.trivet.chaos.environment.NodeStatus;
 import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.chaos.fault.Evidence;
+import dev.trivet.chaos.fault.FaultContext;
 import dev.trivet.chaos.fault.FaultKind;
 import dev.trivet.chaos.fault.Faults;
-import dev.trivet.chaos.fault.Inflicted;
-import dev.trivet.chaos.fault.Scene;
+import dev.trivet.chaos.fault.InjectedFault;
 import dev.trivet.chaos.fault.Schedule;
 import dev.trivet.chaos.workload.HistoryWorkload;
 import dev.trivet.errors.TrivetException;
@@ -142,8 +142,8 @@ final class ChaosRun {
   private ChaosReport.Step inflict(Schedule.Step step) throws InterruptedException {
     List<VolumeOwner> owners =
         workloads.stream().flatMap(each -> each.volumeOwners().stream()).toList();
-    Scene scene = new Scene(environment, step.seed(), mounts(), owners);
-    List<Inflicted> inflicted = new ArrayList<>();
+    FaultContext scene = new FaultContext(environment, step.seed(), mounts(), owners);
+    List<InjectedFault> inflicted = new ArrayList<>();
     List<Evidence> seen = new ArrayList<>();
     String failure = "";
     List<String> bitten = new ArrayList<>();
@@ -154,14 +154,14 @@ final class ChaosRun {
         inflicted.add(scene.inflict(kind));
       }
       Thread.sleep(hold);
-      for (Inflicted one : inflicted) {
+      for (InjectedFault one : inflicted) {
         seen.add(one.witness().look());
       }
     } catch (IOException | IllegalStateException | TrivetException e) {
       failure = "it could not be inflicted: " + e;
     }
     // Each fault is undone, even if undoing another failed.
-    for (Inflicted one : inflicted.reversed()) {
+    for (InjectedFault one : inflicted.reversed()) {
       try {
         one.undo().undo();
       } catch (IOException | IllegalStateException | TrivetException e) {

@@ -5,7 +5,7 @@ import dev.trivet.chaos.control.ProgramFailures;
 import dev.trivet.chaos.fault.FaultKind;
 import dev.trivet.chaos.fault.Faults;
 import dev.trivet.chaos.report.Series;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,8 +118,8 @@ public final class LongRun implements Callable<Integer> {
       seed++;
     }
     System.out.print(Files.readString(summary));
-    boolean isKept = reports.stream().allMatch(Series::isReport) && series(reports).isKept();
-    return isKept ? 0 : BROKEN;
+    boolean passed = reports.stream().allMatch(Series::isReport) && series(reports).passed();
+    return passed ? 0 : BROKEN;
   }
 
   private static Series series(List<Path> reports) throws IOException {
@@ -157,7 +157,7 @@ public final class LongRun implements Callable<Integer> {
       throws IOException, InterruptedException {
     System.err.println("seed " + seed + ": " + String.join(",", kinds));
     // Removes the leftovers of an interrupted run.
-    Folders.deleteTree(place);
+    Directories.deleteTree(place);
     List<String> arguments = new ArrayList<>();
     arguments.addAll(List.of("--seed", Long.toString(seed), "--seconds", "1"));
     arguments.addAll(List.of("--faults", String.join(",", kinds)));
@@ -169,8 +169,8 @@ public final class LongRun implements Callable<Integer> {
     ChaosProcess.Ended ended =
         new ChaosProcess(place, PER_FAULT.multipliedBy(kinds.size())).run(arguments);
     System.err.println("seed " + seed + ": " + ended.outcome() + ", " + ended.words());
-    if (ended.isKept()) {
-      Folders.deleteTree(place.resolve("nodes"));
+    if (ended.passed()) {
+      Directories.deleteTree(place.resolve("nodes"));
     }
   }
 }

@@ -29,10 +29,10 @@ public interface Planting {
   /**
    * Prepares a bug.
    *
-   * @param folder the run's directory
+   * @param directory the run's directory
    * @throws IllegalArgumentException when no bug has that name
    */
-  Planted plant(String name, Path folder) throws IOException;
+  Planted plant(String name, Path directory) throws IOException;
 
   /**
    * The available implementation.

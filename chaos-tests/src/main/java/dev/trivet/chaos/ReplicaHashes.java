@@ -23,7 +23,7 @@ final class ReplicaHashes {
   /**
    * The timeout of one request. A node reads all its keys for it, and a retry starts from scratch.
    */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** The timeout of all requests together. Each node gets two. */
   private static final Duration LIMIT = Duration.ofMinutes(10);
@@ -40,20 +40,20 @@ final class ReplicaHashes {
   private static final int SHOWN = 300;
 
   private final Environment environment;
-  private final Duration patience;
+  private final Duration timeout;
   private final Duration limit;
 
   ReplicaHashes(Environment environment) {
-    this(environment, PATIENCE, LIMIT);
+    this(environment, TIMEOUT, LIMIT);
   }
 
   /**
-   * @param patience the timeout of one request
+   * @param timeout the timeout of one request
    * @param limit the timeout of all requests together
    */
-  ReplicaHashes(Environment environment, Duration patience, Duration limit) {
+  ReplicaHashes(Environment environment, Duration timeout, Duration limit) {
     this.environment = environment;
-    this.patience = patience;
+    this.timeout = timeout;
     this.limit = limit;
   }
 
@@ -106,8 +106,7 @@ final class ReplicaHashes {
     Duration left = Duration.ofNanos(end - System.nanoTime());
     try {
       return node.isRunning()
-          ? NodeStatus.hash(
-              node.endpoint(), revision, left.compareTo(patience) < 0 ? left : patience)
+          ? NodeStatus.hash(node.endpoint(), revision, left.compareTo(timeout) < 0 ? left : timeout)
           : Optional.empty();
     } catch (IllegalStateException _) {
       // Its state is unknown, so it counts as not responding.

@@ -8,10 +8,10 @@ import dev.trivet.chaos.control.ProgramFailures;
 import dev.trivet.chaos.fault.Evidence;
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
+import dev.trivet.chaos.report.HtmlReport;
 import dev.trivet.chaos.week.Plan;
 import dev.trivet.chaos.week.Step;
 import dev.trivet.chaos.week.Week;
-import dev.trivet.chaos.report.HtmlReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,13 +119,13 @@ public final class WeekCommand implements Callable<Integer> {
     ChaosReport report = convert(week);
     String again = "chaos-tests/swarm/week --replay " + stepsFile;
     Files.write(work.resolve("commands"), week.transcript());
-    Files.writeString(work.resolve("report.html"), HtmlReport.of(WholeRun.of(report, again)));
-    if (!report.isKept() && !isPlanted) {
+    Files.writeString(work.resolve("report.html"), HtmlReport.of(RunSummary.of(report, again)));
+    if (!report.passed() && !isPlanted) {
       week.transcript().forEach(System.out::println);
       System.out.println("To run it again, with fewer lines if you like: " + again);
     }
     report.print(System.out);
-    return (isPlanted ? foundAllPlants(week.judgements()) : report.isKept()) ? 0 : BROKEN;
+    return (isPlanted ? foundAllPlants(week.judgements()) : report.passed()) ? 0 : BROKEN;
   }
 
   private List<Step> steps() throws IOException {

@@ -52,7 +52,7 @@ final class Workloads {
    * @param names or "all": each that the nodes have the API for, except those that need a mount,
    *     and "s3-registers", which needs an S3 port
    * @param mountFlags JVM flags for the mounts of the databases
-   * @param folder the directory for the workloads' local files
+   * @param directory the directory for the workloads' local files
    * @throws IllegalArgumentException with the names that there are
    */
   static List<HistoryWorkload> named(
@@ -61,7 +61,7 @@ final class Workloads {
       long seed,
       Registers.Reads reads,
       List<String> mountFlags,
-      Path folder) {
+      Path directory) {
     List<String> endpoints = environment.endpoints();
     Map<String, Supplier<HistoryWorkload>> known = new LinkedHashMap<>();
     known.put("registers", () -> Registers.ofKeys(endpoints, seed, reads));
@@ -92,17 +92,19 @@ final class Workloads {
           FILES,
           () ->
               new LedgerWorkload(
-                  FILES, () -> new FileWorkload(endpoints, Clusters.java(), folder)));
+                  FILES, () -> new FileWorkload(endpoints, Clusters.java(), directory)));
       known.put(
-          "postgres", () -> database("postgres", Postgres::new, endpoints, mountFlags, folder));
-      known.put("mariadb", () -> database("mariadb", MariaDb::new, endpoints, mountFlags, folder));
+          "postgres", () -> database("postgres", Postgres::new, endpoints, mountFlags, directory));
+      known.put(
+          "mariadb", () -> database("mariadb", MariaDb::new, endpoints, mountFlags, directory));
       known.put(
           SHARED_FILES,
           () ->
               new LedgerWorkload(
-                  SHARED_FILES, () -> new SharedFileWorkload(endpoints, Clusters.java(), folder)));
+                  SHARED_FILES,
+                  () -> new SharedFileWorkload(endpoints, Clusters.java(), directory)));
       for (String name : StressWorkload.NAMES) {
-        known.put(name, () -> new StressWorkload(name, endpoints, seed, folder));
+        known.put(name, () -> new StressWorkload(name, endpoints, seed, directory));
       }
     }
     List<HistoryWorkload> chosen = new ArrayList<>();
@@ -122,10 +124,10 @@ final class Workloads {
       Function<Database.Directories, Database> system,
       List<String> endpoints,
       List<String> mountFlags,
-      Path folder) {
+      Path directory) {
     List<String> java = new ArrayList<>(Clusters.java());
     java.addAll(mountFlags);
     return new LedgerWorkload(
-        name, () -> new DatabaseWorkload(name, system, endpoints, java, folder));
+        name, () -> new DatabaseWorkload(name, system, endpoints, java, directory));
   }
 }

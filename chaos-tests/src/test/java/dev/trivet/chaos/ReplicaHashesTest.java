@@ -52,7 +52,7 @@ final class ReplicaHashesTest {
   void aScanOfFiftySecondsIsWaitedFor() throws Exception {
     Judgement judgement = judged(Duration.ofSeconds(50), Duration.ofMinutes(10));
 
-    assertThat(judgement.isKept()).as("%s", judgement).isTrue();
+    assertThat(judgement.passed()).as("%s", judgement).isTrue();
   }
 
   @Test

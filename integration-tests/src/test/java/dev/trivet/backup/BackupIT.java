@@ -12,7 +12,7 @@ import dev.trivet.backup.TestCluster.Result;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.local.TestDistribution;
 import dev.trivet.proto.backup.BackupSummary;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +96,7 @@ final class BackupIT {
           6,
           "wrong key");
       // As in a repository of an earlier version.
-      Folders.deleteTree(root.resolve("mirror"));
+      Directories.deleteTree(root.resolve("mirror"));
       for (String kind : List.of("config", "backups")) {
         Path file =
             kind.equals("config") ? root.resolve(kind) : files(root.resolve(kind)).getFirst();

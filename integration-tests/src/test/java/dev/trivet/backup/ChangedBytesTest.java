@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.transfer.BackupCalls;
-import dev.trivet.backup.transfer.EarlierRanges;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.DirectoryStorage;
+import dev.trivet.backup.transfer.BackupCalls;
+import dev.trivet.backup.transfer.EarlierRanges;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.MutateRequest;

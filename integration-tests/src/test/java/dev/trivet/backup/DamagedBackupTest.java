@@ -10,10 +10,10 @@ import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.TestCluster.Result;
-import dev.trivet.backup.transfer.Spool;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.backup.storage.DirectoryStorage;
+import dev.trivet.backup.transfer.Spool;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.MetadataFile;
@@ -21,7 +21,7 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +111,7 @@ final class DamagedBackupTest {
     sample.files("docs", "d", 100, 8000);
     var _ = node.run("backup create --no-encryption" + repo);
     Path recipes = Files.move(root.resolve("recipes"), directory.resolve("recipes"));
-    Folders.deleteTree(root.resolve("mirror"));
+    Directories.deleteTree(root.resolve("mirror"));
     List<Path> before = TestCluster.files(root);
 
     assertThat(offline("backup prune --keep-last 4" + repo).code()).isEqualTo(7);
@@ -133,7 +133,7 @@ final class DamagedBackupTest {
     Path part = pathOf(volume.getParts(volume.getRanges(0).getFirstPart()));
     flip(part, 20);
     if (!hasMirror) {
-      Folders.deleteTree(root.resolve("mirror"));
+      Directories.deleteTree(root.resolve("mirror"));
     }
 
     Result second = node.attempt("backup create --no-encryption" + repo);
@@ -167,7 +167,7 @@ final class DamagedBackupTest {
     assertThat(restored.err()).contains("config is damaged", "its mirror is used instead");
     assertThat(RestoredItems.read(node.client, DOCS, "copy")).isEqualTo(sample.items);
     assertThat(offline("backup verify --delete-damaged" + encrypted).code()).isEqualTo(7);
-    Folders.deleteTree(root.resolve("mirror"));
+    Directories.deleteTree(root.resolve("mirror"));
     assertThat(succeeded(offline("backup verify" + encrypted))).endsWith(" intact");
   }
 
@@ -188,7 +188,7 @@ final class DamagedBackupTest {
     var _ = succeeded(offline("backup restore " + old + " --volume docs --to " + output + repo));
     assertThat(output.resolve("file")).hasContent("monday");
     Files.move(originals, root.resolve("meta"));
-    Folders.deleteTree(root.resolve("mirror/meta"));
+    Directories.deleteTree(root.resolve("mirror/meta"));
     assertThat(offline("backup verify" + repo).err()).contains("have no mirror");
   }
 
@@ -209,7 +209,7 @@ final class DamagedBackupTest {
   void anUnencryptedRepositoryOpensWithoutItsConfig() throws IOException {
     String id = node.run("backup create --no-encryption -o value" + repo);
     byte[] config = Files.readAllBytes(root.resolve("config"));
-    Folders.deleteTree(root.resolve("mirror"));
+    Directories.deleteTree(root.resolve("mirror"));
     Files.delete(root.resolve("config"));
 
     assertThat(succeeded(offline("backup verify -o value" + repo))).isEqualTo(id);
@@ -234,7 +234,7 @@ final class DamagedBackupTest {
     }
     sample.deleteKey("k7");
     BackupSummary backup = summary(node.run("backup create --no-encryption -o value" + repo));
-    Folders.deleteTree(root.resolve("mirror"));
+    Directories.deleteTree(root.resolve("mirror"));
     List<SectionIndex> sections = repository().index(backup).getSectionsList();
 
     for (SectionIndex section : sections) {

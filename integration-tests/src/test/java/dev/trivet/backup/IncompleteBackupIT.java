@@ -15,7 +15,7 @@ import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.blobs.CreateUpload;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.UploadName;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -173,7 +173,7 @@ final class IncompleteBackupIT {
       assertThat(node.attempt("backup create --no-encryption --repo " + memory).err())
           .contains("warning: " + memory + " is in memory");
     } finally {
-      Folders.deleteTree(memory);
+      Directories.deleteTree(memory);
     }
   }
 

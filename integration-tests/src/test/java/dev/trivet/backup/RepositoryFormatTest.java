@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.trivet.backup.format.ContentReader;
-import dev.trivet.backup.transfer.Spool;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.backup.repository.Verifier;
+import dev.trivet.backup.transfer.Spool;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

@@ -21,7 +21,7 @@ import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -68,7 +68,7 @@ record RestoredItems(Map<String, ByteString> items, List<String> lost) {
       }
     }
     Map<String, ByteString> items = inDirectory(section, directory);
-    Folders.deleteTree(directory);
+    Directories.deleteTree(directory);
     return of(items, report);
   }
 

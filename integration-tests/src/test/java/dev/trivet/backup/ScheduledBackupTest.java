@@ -3,11 +3,11 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.cli.backup.FollowOptions;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.backup.ServiceCommands;
-import dev.trivet.cli.backup.FollowOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.proto.backup.BackupVerification;

@@ -1,11 +1,11 @@
 package dev.trivet.cli;
 
-import java.util.List;
-import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.bench.commands.BenchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,11 +1,11 @@
 package dev.trivet.cli;
 
-import dev.trivet.bench.commands.BenchCommand;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.client.EtcdProcess;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.locks.Held;
@@ -318,7 +318,8 @@ final class CliIT extends CommandsAtEtcd {
 
   @Test
   void everyCommandHasHelpThatFitsAScreen() {
-    List<CommandLine> commands = new ArrayList<>(List.of(Cli.commandLineFor(List.of(new BenchCommand()))));
+    List<CommandLine> commands =
+        new ArrayList<>(List.of(Cli.commandLineFor(List.of(new BenchCommand()))));
     for (int i = 0; i < commands.size(); i++) {
       CommandLine command = commands.get(i);
       commands.addAll(command.getSubcommands().values());

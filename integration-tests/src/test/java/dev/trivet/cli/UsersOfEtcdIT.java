@@ -1,10 +1,10 @@
 package dev.trivet.cli;
 
-import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.client.EtcdProcess;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -44,11 +44,6 @@ final class UsersOfEtcdIT {
 
   UsersOfEtcdIT(@TempDir Path folder) {
     this.folder = folder;
-  }
-
-  @Override
-  List<?> moreCommands() {
-    return List.of(new BenchCommand());
   }
 
   @BeforeAll
@@ -96,7 +91,7 @@ final class UsersOfEtcdIT {
 
   @Test
   void aBenchSpeaksAsAUserAndIsRefusedAsAnyCommandIs() {
-    CommandUse use = new CommandUse();
+    CommandUse use = new CommandUse(() -> List.of(new BenchCommand()));
     List<String> bench =
         List.of(
             "bench",

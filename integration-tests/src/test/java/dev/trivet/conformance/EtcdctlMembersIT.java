@@ -10,7 +10,7 @@ import dev.trivet.local.TestClients;
 import dev.trivet.proto.etcd.AlarmRequest;
 import dev.trivet.proto.etcd.AlarmType;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +51,7 @@ final class EtcdctlMembersIT {
         assertThat(etcdctl.raw(asked, "put m/before 1")).containsExactly("OK");
         String peerUrl = column(etcdctl.raw(asked, "member list"), lost.name(), 3);
         lost.kill();
-        Folders.deleteTree(lost.folder());
+        Directories.deleteTree(lost.folder());
 
         assertThat(etcdctl.raw(asked, "member remove " + id(etcdctl, asked, lost)).toString())
             .contains("removed from cluster");

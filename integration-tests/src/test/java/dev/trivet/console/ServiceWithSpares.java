@@ -2,9 +2,9 @@ package dev.trivet.console;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionGrant;
+import dev.trivet.docker.http.Json;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.services.ServicesGrpc;
-import dev.trivet.docker.http.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

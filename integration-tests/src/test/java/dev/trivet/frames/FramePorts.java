@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
@@ -56,7 +56,7 @@ abstract class FramePorts {
   }
 
   /** Starts a port on a loopback address. The certificate names only 127.0.0.1. */
-  void start(String host, Served served) throws IOException {
+  void start(String host, PortServices served) throws IOException {
     TlsFiles files =
         new TlsFiles(
             certificates.certificate("node"), certificates.key("node"), certificates.authority());

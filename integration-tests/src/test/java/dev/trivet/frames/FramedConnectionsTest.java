@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.client.internal.frames.FrameWaiter;
@@ -45,8 +45,8 @@ final class FramedConnectionsTest extends FramePorts {
   private static final int BLOCK = 42;
 
   private final CompletableFuture<ByteBuffer> unblocked = new CompletableFuture<>();
-  private final Served served =
-      new Served(List.of(), List.of(), Map.of(), Map.of()).withFrames(new Echo());
+  private final PortServices served =
+      new PortServices(List.of(), List.of(), Map.of(), Map.of()).withFrames(new Echo());
 
   FramedConnectionsTest(boolean isTls) {
     super(isTls);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.frames.NearestCalls;
@@ -100,7 +100,7 @@ final class NearestCallsTest {
       port =
           new ClientPort(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-              new Served(List.of(), List.of(), Map.of(), Map.of()).withFrames(this));
+              new PortServices(List.of(), List.of(), Map.of(), Map.of()).withFrames(this));
       port.start();
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.client.internal.frames.NearestUploads;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -62,7 +62,7 @@ final class NearestUploadsTest extends FramePorts implements FrameService, Frame
   }
 
   private NearestUploads connect() throws IOException {
-    start("127.0.0.1", new Served(List.of(), List.of(), Map.of(), Map.of()).withFrames(this));
+    start("127.0.0.1", new PortServices(List.of(), List.of(), Map.of(), Map.of()).withFrames(this));
     NearestUploads uploads = frames(builder("root")).uploads();
     await().ignoreExceptions().until(() -> uploads.upload(1, List.of(bytes(1)), TIMEOUT) != null);
     return uploads;

@@ -3,8 +3,8 @@ package dev.trivet.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Throwables;
-import dev.trivet.files.threads.LockOrder;
 import dev.trivet.common.CheckedJvms;
+import dev.trivet.files.threads.LockOrder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

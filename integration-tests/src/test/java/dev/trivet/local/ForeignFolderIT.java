@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.etcd.PutRequest;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ final class ForeignFolderIT {
         ours.awaitReady(READY);
       }
     } finally {
-      Folders.deleteTree(folder.resolve("theirs"));
+      Directories.deleteTree(folder.resolve("theirs"));
     }
   }
 

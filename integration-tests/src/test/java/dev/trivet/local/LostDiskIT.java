@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +71,7 @@ final class LostDiskIT {
   /** Starts the node without its data; returns when it is waiting to join. */
   private static void loseDisk(NodeProcess node) throws IOException, InterruptedException {
     node.kill();
-    Folders.deleteTree(node.folder());
+    Directories.deleteTree(node.folder());
     cluster.start(node);
     var _ = incarnation(node, "WAITING");
   }

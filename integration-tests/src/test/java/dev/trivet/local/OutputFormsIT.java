@@ -1,6 +1,5 @@
 package dev.trivet.local;
 
-import dev.trivet.bench.commands.BenchCommand;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.api.webhooks.WebhookReceiver;
+import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;

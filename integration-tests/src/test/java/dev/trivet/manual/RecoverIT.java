@@ -8,7 +8,7 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.local.TestDistribution;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -87,7 +87,7 @@ final class RecoverIT {
       node.kill();
     }
     for (NodeProcess node : others) {
-      Folders.deleteTree(node.folder());
+      Directories.deleteTree(node.folder());
     }
     Files.delete(lostExtent);
 

@@ -10,7 +10,7 @@ import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.metrics.MetricsPage;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -132,7 +132,7 @@ final class BlockedJournalIT {
       node.kill();
     }
     for (NodeProcess node : cluster.nodes().subList(1, 3)) {
-      Folders.deleteTree(node.folder().resolve("journal"));
+      Directories.deleteTree(node.folder().resolve("journal"));
     }
     cluster.startAll();
     cluster.awaitReady(READY);

@@ -57,7 +57,7 @@ final class DelegationBugsIT {
   void aReturnThatOvertakesAWriteIsFound() throws Exception {
     ClassDesc map = ConstantDescs.CD_Map;
     replaceCall(
-        FILES + "sharing.Returns",
+        FILES + "sharing.DelegationReturner",
         "startFlush",
         (code, _) -> code.pop2().invokestatic(map, "of", MethodTypeDesc.of(map), true));
 

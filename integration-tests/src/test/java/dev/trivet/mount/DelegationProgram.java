@@ -3,9 +3,9 @@ package dev.trivet.mount;
 import static dev.trivet.mount.DelegationInvariant.AGREES_WITH_MODEL;
 
 import dev.trivet.files.locks.ProcessLock;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.mount.ModelTree.Entry;
 import dev.trivet.mount.ModelTree.Node;
-import dev.trivet.files.posix.FileSystem;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.sharing.LockRange;
 import java.nio.ByteBuffer;

@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
-import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import java.io.BufferedReader;

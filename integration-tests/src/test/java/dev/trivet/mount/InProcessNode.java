@@ -10,7 +10,7 @@ import dev.trivet.cleaner.CleanerPolicy;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
-import dev.trivet.extents.Sweeper;
+import dev.trivet.extents.ExtentGarbageCollector;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Durability;
@@ -39,7 +39,7 @@ import java.util.function.BooleanSupplier;
 final class InProcessNode implements AutoCloseable {
   private final ApiCluster cluster;
   private final ApiNode node;
-  private final Sweeper sweeper;
+  private final ExtentGarbageCollector sweeper;
   private final Cleaner cleaner;
   private final TrivetClient client;
   private final AtomicInteger cleanerCommands = new AtomicInteger();
@@ -54,7 +54,7 @@ final class InProcessNode implements AutoCloseable {
     node = cluster.leader();
     var _ = node.replica.propose(FeatureLevel.raiseTo(featureLevel)).join();
     InstantSource clock = InstantSource.system();
-    sweeper = new Sweeper(node.local, node.store, node.replica, clock);
+    sweeper = new ExtentGarbageCollector(node.local, node.store, node.replica, clock);
     sweeper.start();
     cleaner =
         new Cleaner(

@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.Resources;
-import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.FuseReplies;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -132,7 +132,7 @@ final class KernelCacheModelIT extends KernelMounts {
           @Override
           public void responding(Request request, int errno) {
             if (request.opcode() == Opcode.LOOKUP && errno == 0 && request.replyLong(0) == 0) {
-              Answers.noEntry(request.reply(), 3600);
+              FuseReplies.noEntry(request.reply(), 3600);
             }
           }
         };
@@ -148,8 +148,8 @@ final class KernelCacheModelIT extends KernelMounts {
           public void responding(Request request, int errno) {
             if (request.opcode() == Opcode.OPENDIR && errno == 0) {
               long handle = request.replyLong(0);
-              int options = Answers.FOPEN_CACHE_DIR | Answers.FOPEN_KEEP_CACHE;
-              Answers.opened(request.reply(), handle, options);
+              int options = FuseReplies.FOPEN_CACHE_DIR | FuseReplies.FOPEN_KEEP_CACHE;
+              FuseReplies.opened(request.reply(), handle, options);
             }
           }
         };

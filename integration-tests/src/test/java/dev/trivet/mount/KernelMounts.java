@@ -3,11 +3,11 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.files.posix.FileSystemSource;
 import dev.trivet.files.session.VolumeSession;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.mount.caches.KernelVersion;
 import dev.trivet.mount.kernel.MountOptions;
-import dev.trivet.files.posix.FileSystemSource;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.mount.shared.SharedMount;
 import dev.trivet.proto.log.Sharing;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.foreign.TestCertificates;
-import dev.trivet.mount.process.MountOrders;
 import dev.trivet.mount.kernel.MountOptions;
+import dev.trivet.mount.process.ChildMountConfig;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;
@@ -58,8 +58,9 @@ final class OwnMountCredentialsIT {
           Files.write(mountpoint.resolve("f"), new byte[1 << 20], CREATE, SYNC);
           assertThat(mount.isServed()).isTrue();
         }
-        MountOrder order = MountOrders.of(root, "data", mountpoint, "test", MountOptions.DEFAULT);
-        try (TrivetClient copy = MountOrders.connect(order.getClient())) {
+        MountOrder order =
+            ChildMountConfig.of(root, "data", mountpoint, "test", MountOptions.DEFAULT);
+        try (TrivetClient copy = ChildMountConfig.connect(order.getClient())) {
           assertThat(copy.configuration()).isEqualTo(root.configuration());
           assertThat(copy.configuration().passwordFile()).isEqualTo(password);
           assertThat(copy.configuration().certificateFiles().key()).isEqualTo(pem.key("app"));

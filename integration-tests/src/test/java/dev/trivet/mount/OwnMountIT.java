@@ -9,11 +9,11 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.mount.OwnMountProgram.Ending;
-import dev.trivet.mount.process.ChildJvm;
-import dev.trivet.mount.process.ChildMount;
-import dev.trivet.mount.process.MountOrders;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.Mounts;
+import dev.trivet.mount.process.ChildJvm;
+import dev.trivet.mount.process.ChildMount;
+import dev.trivet.mount.process.ChildMountConfig;
 import dev.trivet.proto.mount.MountOrder;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,7 +149,8 @@ final class OwnMountIT {
   void aJvmThatFailsToStartIsQuoted() {
     ProcessBuilder jvm = Objects.requireNonNull(ChildJvm.running(MountMain.class));
     jvm.command().add(1, "-XX:+NoSuchFlag");
-    MountOrder order = MountOrders.of(node.client(), "v", directory, "test", MountOptions.DEFAULT);
+    MountOrder order =
+        ChildMountConfig.of(node.client(), "v", directory, "test", MountOptions.DEFAULT);
 
     assertThatThrownBy(() -> ChildMount.open(jvm, order))
         .hasMessageContainingAll("exited with code 1", "NoSuchFlag");

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.MountOptions;
-import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.proto.log.Durability;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
-import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.proto.api.LookupRequest;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.VolumesGrpc;

@@ -3,8 +3,6 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.transfer.FileUpload;
-import dev.trivet.transfer.Hashes;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.BlobsGrpc;
@@ -15,6 +13,8 @@ import dev.trivet.proto.api.PutBlobResponse;
 import dev.trivet.proto.blobs.ListRequest;
 import dev.trivet.proto.blobs.Listing;
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.transfer.FileUpload;
+import dev.trivet.transfer.Hashes;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;

@@ -2,9 +2,9 @@ package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.transfer.Workers;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

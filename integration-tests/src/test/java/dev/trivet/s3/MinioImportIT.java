@@ -3,11 +3,11 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.transfer.Workers;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.FreePorts;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

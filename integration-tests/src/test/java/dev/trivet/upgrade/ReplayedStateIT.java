@@ -6,7 +6,7 @@ import dev.trivet.extents.LocalExtents;
 import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.replicate.recovery.OfflineLog;
 import dev.trivet.state.StateMachine;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class ReplayedStateIT {
       // Without a checkpoint, the log is complete.
       Path checkpoint = log.newestCheckpoint();
       if (checkpoint != null) {
-        Folders.linkTree(checkpoint, copy);
+        Directories.linkTree(checkpoint, copy);
       }
 
       try (LocalExtents extents = LocalExtents.open(data.resolve("extents"));

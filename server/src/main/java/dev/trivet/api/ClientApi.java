@@ -13,7 +13,9 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.StorageAccessService;
 import dev.trivet.api.auth.TokenKind;
+import dev.trivet.api.backup.BackupPacing;
 import dev.trivet.api.backup.BackupsService;
+import dev.trivet.api.backup.StandbyService;
 import dev.trivet.api.blobs.BlobsService;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.ObjectsService;
@@ -35,7 +37,7 @@ import dev.trivet.api.etcd.ClusterService;
 import dev.trivet.api.etcd.Headers;
 import dev.trivet.api.etcd.KeyService;
 import dev.trivet.api.etcd.LeaderRequirement;
-import dev.trivet.api.etcd.LearnerRefusal;
+import dev.trivet.api.etcd.LearnerInterceptor;
 import dev.trivet.api.etcd.LeaseService;
 import dev.trivet.api.etcd.MaintenanceService;
 import dev.trivet.api.etcd.Schemes;
@@ -47,18 +49,15 @@ import dev.trivet.api.etcd.coordination.LockService;
 import dev.trivet.api.frames.FrameRouter;
 import dev.trivet.api.gateway.JsonGateway;
 import dev.trivet.api.health.HealthPages;
-import dev.trivet.api.backup.BackupPacing;
-import dev.trivet.api.backup.StandbyService;
-import dev.trivet.api.services.SurvivalService;
-import dev.trivet.api.transfers.TransfersService;
-import dev.trivet.api.webhooks.WebhookDispatcher;
 import dev.trivet.api.monitor.Monitoring;
 import dev.trivet.api.monitor.RecentActivity;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.s3.auth.Credentials;
 import dev.trivet.api.scrub.ErasureService;
+import dev.trivet.api.services.SurvivalService;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.api.transfers.TransfersService;
 import dev.trivet.api.volumes.FramedReads;
 import dev.trivet.api.volumes.FramedSessions;
 import dev.trivet.api.volumes.FramedUploads;
@@ -67,12 +66,13 @@ import dev.trivet.api.volumes.MountSessionsService;
 import dev.trivet.api.volumes.SharedMountsService;
 import dev.trivet.api.volumes.VolumeSnapshotsService;
 import dev.trivet.api.volumes.VolumesService;
+import dev.trivet.api.webhooks.WebhookDispatcher;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.lessor.Lessor;
 import dev.trivet.filelocks.LeaderLocks;
 import dev.trivet.filelocks.LockDecisions;
 import dev.trivet.filelocks.LockForwarding;
+import dev.trivet.lessor.Lessor;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
@@ -106,7 +106,7 @@ public final class ClientApi implements AutoCloseable {
   /** Shorter than etcd's ten minutes, which is longer than many clusters retain their history. */
   public static final Duration WATCH_IDLE = Duration.ofMinutes(1);
 
-  private final Served served;
+  private final PortServices served;
   private final FrameRouter frames;
   private final WebConsole console;
   private final WatchService watches;
@@ -132,7 +132,7 @@ public final class ClientApi implements AutoCloseable {
    * @param clock what this node stamps entries with, used to estimate the log's time
    * @param wallClock the system clock, for display and for the expiry of signed tokens
    */
-  public record Floors(
+  public record Layers(
       CommandLog log,
       Membership membership,
       Store store,
@@ -158,7 +158,7 @@ public final class ClientApi implements AutoCloseable {
       InstantSource wallClock) {}
 
   private ClientApi(
-      Served served,
+      PortServices served,
       WebConsole console,
       WatchService watches,
       Authentication authentication,
@@ -183,11 +183,11 @@ public final class ClientApi implements AutoCloseable {
   }
 
   /** Creates the services and starts their background tasks. */
-  public static ClientApi open(Floors floors) {
-    LeaderLocks locks = new LeaderLocks(floors.log(), floors.store(), System::nanoTime);
+  public static ClientApi open(Layers layers) {
+    LeaderLocks locks = new LeaderLocks(layers.log(), layers.store(), System::nanoTime);
     return open(
-        floors,
-        new LockForwarding(floors.log(), locks, floors.peers()),
+        layers,
+        new LockForwarding(layers.log(), locks, layers.peers()),
         DutyRunner.standalone(),
         WATCH_IDLE);
   }
@@ -198,24 +198,24 @@ public final class ClientApi implements AutoCloseable {
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    */
   public static ClientApi open(
-      Floors floors, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
-    KnownLeader leader = new KnownLeader(floors.log());
+      Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
+    KnownLeader leader = new KnownLeader(layers.log());
     LeaderRequirement requirement = new LeaderRequirement(leader);
-    Headers headers = new Headers(floors.clusterId(), floors.self(), leader);
+    Headers headers = new Headers(layers.clusterId(), layers.self(), leader);
     LeaderWait leaderWait = new LeaderWait();
-    NoSpaceFilter sparing = new NoSpaceFilter(floors.log(), floors.isFull());
+    NoSpaceFilter sparing = new NoSpaceFilter(layers.log(), layers.isFull());
     RetryingCommandLog unsigned =
-        new RetryingCommandLog(floors.log(), sparing::propose, leaderWait);
+        new RetryingCommandLog(layers.log(), sparing::propose, leaderWait);
     Authentication authentication =
         new Authentication(
-            floors.tokens(),
-            floors.access(),
+            layers.tokens(),
+            layers.access(),
             unsigned,
-            floors.store(),
-            floors.clock(),
-            floors.wallClock());
+            layers.store(),
+            layers.clock(),
+            layers.wallClock());
     AuthInterceptor authInterceptor = authentication.guard();
-    Monitoring monitoring = new Monitoring(monitored(floors), authInterceptor);
+    Monitoring monitoring = new Monitoring(monitored(layers), authInterceptor);
     monitoring.add(
         page ->
             page.counter(
@@ -224,89 +224,89 @@ public final class ClientApi implements AutoCloseable {
                 leaderWait.failedWrites()));
     WatchService watches =
         new WatchService(
-            floors.hub(), floors.events(), requirement, headers, watchIdle, authInterceptor);
-    CommandLog log = authInterceptor.signing(floors.log());
+            layers.hub(), layers.events(), requirement, headers, watchIdle, authInterceptor);
+    CommandLog log = authInterceptor.signing(layers.log());
     CommandLog patient = authInterceptor.signing(unsigned);
     CommandLog volumeLog =
-        authInterceptor.signing(new JournalAwareLog(floors.log(), floors.membership()));
+        authInterceptor.signing(new JournalAwareLog(layers.log(), layers.membership()));
     KeyService keys =
-        new KeyService(patient, floors.store(), headers, floors.limits(), authInterceptor);
+        new KeyService(patient, layers.store(), headers, layers.limits(), authInterceptor);
     LeaseService leases =
         new LeaseService(
             patient,
             leaderWait,
-            floors.store(),
+            layers.store(),
             headers,
-            floors.lessor(),
+            layers.lessor(),
             authInterceptor,
             requirement);
     KeyCalls calls = new KeyCalls(keys, leases, authInterceptor);
-    AuthService auth = new AuthService(patient, floors.store(), headers, authentication);
+    AuthService auth = new AuthService(patient, layers.store(), headers, authentication);
     CopyGuard copies =
         CopyGuard.batched(
             unsigned,
-            floors.membership(),
-            floors.store(),
-            floors.peers(),
-            floors.extents()::presentAmong);
+            layers.membership(),
+            layers.store(),
+            layers.peers(),
+            layers.extents()::presentAmong);
     ClusterService cluster =
         new ClusterService(
             patient,
-            floors.membership(),
+            layers.membership(),
             copies,
-            floors.store(),
+            layers.store(),
             headers,
-            floors.schemes(),
+            layers.schemes(),
             new SecureRandom());
     MaintenanceService maintenance =
         new MaintenanceService(
             unsigned,
-            floors.membership(),
-            floors.store(),
-            floors.self(),
+            layers.membership(),
+            layers.store(),
+            layers.self(),
             leader,
             headers,
             new Snapshots(
                 unsigned,
-                floors.store(),
+                layers.store(),
                 headers,
-                floors.clusterId(),
-                floors.wallClock(),
+                layers.clusterId(),
+                layers.wallClock(),
                 new SecureRandom()),
-            floors.quotaBytes(),
+            layers.quotaBytes(),
             authInterceptor);
-    MemberReports reports = new MemberReports(floors.peers(), floors.self(), floors.report());
+    MemberReports reports = new MemberReports(layers.peers(), layers.self(), layers.report());
     SpaceMonitor space =
         new SpaceMonitor(
-            floors.report().disk(),
-            () -> reports.of(floors.peers().others()).values(),
-            floors.store(),
-            floors.extents()::spreadRoom);
-    SecretKeys secretKeys = new SecretKeys(floors.accessKeySecret(), new SecureRandom());
+            layers.report().disk(),
+            () -> reports.of(layers.peers().others()).values(),
+            layers.store(),
+            layers.extents()::spreadRoom);
+    SecretKeys secretKeys = new SecretKeys(layers.accessKeySecret(), new SecureRandom());
     ObjectStore objects =
         new ObjectStore(
-            unsigned, floors.store(), floors.extents(), space, floors.clock(), floors.access());
-    AdminService admin = admin(floors, log, reports, space, copies, authInterceptor);
+            unsigned, layers.store(), layers.extents(), space, layers.clock(), layers.access());
+    AdminService admin = admin(layers, log, reports, space, copies, authInterceptor);
     admin.checkAccessKeys(secretKeys::countUnusable);
     WebhookDispatcher webhooks =
         new WebhookDispatcher(
-            floors.log(), floors.store(), floors.accessKeySecret(), admin::statusForRoot, runner);
+            layers.log(), layers.store(), layers.accessKeySecret(), admin::statusForRoot, runner);
     monitoring.add(webhooks);
-    FrameRouter frames = new FrameRouter(floors.self(), authInterceptor);
-    new FramedReads(floors.log(), floors.store(), floors.extents())
+    FrameRouter frames = new FrameRouter(layers.self(), authInterceptor);
+    new FramedReads(layers.log(), layers.store(), layers.extents())
         .register(frames, monitoring.requests());
     VolumesService volumes =
         new VolumesService(
             volumeLog,
-            floors.store(),
-            floors.extents(),
+            layers.store(),
+            layers.extents(),
             space,
             new SecureRandom(),
             authInterceptor,
-            floors.featureLevel());
+            layers.featureLevel());
     FramedUploads.register(frames, volumes, monitoring.requests());
     SharedMountsService mounts =
-        new SharedMountsService(log, floors.store(), floors.hub().mountSignals(), authInterceptor);
+        new SharedMountsService(log, layers.store(), layers.hub().mountSignals(), authInterceptor);
     MountSessionsService sessions = new MountSessionsService(mounts, locks);
     new FramedSessions(volumes, mounts, sessions, monitoring.requests()).register(frames);
     List<BindableService> services =
@@ -314,8 +314,8 @@ public final class ClientApi implements AutoCloseable {
             keys,
             leases,
             watches,
-            new LockService(calls, floors.hub()),
-            new ElectionService(calls, floors.hub(), headers, requirement),
+            new LockService(calls, layers.hub()),
+            new ElectionService(calls, layers.hub(), headers, requirement),
             cluster,
             maintenance,
             auth,
@@ -324,37 +324,37 @@ public final class ClientApi implements AutoCloseable {
             PolicyContext.around(new BlobsService(log, objects, authInterceptor)),
             PolicyContext.around(
                 new ObjectsService(
-                    log, objects, authInterceptor, floors.limits(), headers::complete)),
+                    log, objects, authInterceptor, layers.limits(), headers::complete)),
             PolicyContext.around(new TransfersService(log, objects, authInterceptor)),
-            new VolumeSnapshotsService(volumeLog, floors.store(), authInterceptor),
+            new VolumeSnapshotsService(volumeLog, layers.store(), authInterceptor),
             volumes,
             mounts,
             sessions,
             admin,
             new BackupsService(
                 patient,
-                floors.store(),
-                floors.extents(),
+                layers.store(),
+                layers.extents(),
                 space,
                 authInterceptor,
-                about(floors),
+                about(layers),
                 new PortableKeys(secretKeys)),
             new StandbyService(
-                patient, floors.store(), space, new PortableKeys(secretKeys), floors.wallClock()),
-            new SurvivalService(patient, floors.store(), authInterceptor, floors.wallClock()),
+                patient, layers.store(), space, new PortableKeys(secretKeys), layers.wallClock()),
+            new SurvivalService(patient, layers.store(), authInterceptor, layers.wallClock()),
             new ErasureService(
-                patient, floors.store(), floors.extents(), floors.membership(), reports),
-            new SettingsService(patient, floors.membership(), floors.store(), reports),
-            new StorageAccessService(patient, floors.store(), authInterceptor),
-            new AccessKeysService(patient, floors.store(), secretKeys, authInterceptor),
+                patient, layers.store(), layers.extents(), layers.membership(), reports),
+            new SettingsService(patient, layers.membership(), layers.store(), reports),
+            new StorageAccessService(patient, layers.store(), authInterceptor),
+            new AccessKeysService(patient, layers.store(), secretKeys, authInterceptor),
             new HealthStatusManager().getHealthService());
     Map<String, HttpHandler> handlers = new HashMap<>();
     handlers.putAll(JsonGateway.handlers());
     handlers.putAll(
         HealthPages.handlers(
-            floors.log(),
-            floors.store(),
-            floors.report()::extentsToCopy,
+            layers.log(),
+            layers.store(),
+            layers.report()::extentsToCopy,
             monitoring::scrape,
             MaintenanceService.ETCD_VERSION,
             NodeReportService.version()));
@@ -362,31 +362,31 @@ public final class ClientApi implements AutoCloseable {
         List.of(
             new LeaderNaming(leader),
             new FailureTexts(leader),
-            new LearnerRefusal(restriction(floors, copies)),
+            new LearnerInterceptor(restriction(layers, copies)),
             requirement,
             authInterceptor,
-            new BackupPacing(floors.extents()::giveWay),
+            new BackupPacing(layers.extents()::giveWay),
             new RequestIds());
     WebConsole console =
         new WebConsole(
             List.of(
                 new ConsoleService(
                     admin::currentStatus,
-                    floors.store(),
+                    layers.store(),
                     authInterceptor,
-                    floors.s3Port(),
-                    floors.wallClock()),
+                    layers.s3Port(),
+                    layers.wallClock()),
                 BucketSettingsService.create(objects, authInterceptor)),
             authInterceptor::isOn,
-            floors.membership()::members,
-            floors.clusterId(),
+            layers.membership()::members,
+            layers.clusterId(),
             monitoring.around("console", interceptors));
     watches.start(runner);
     monitoring.exportStatus(admin::currentStatus);
     monitoring.start(runner);
     webhooks.start();
     return new ClientApi(
-        new Served(
+        new PortServices(
                 services,
                 monitoring.around("grpc", interceptors),
                 handlers,
@@ -399,13 +399,13 @@ public final class ClientApi implements AutoCloseable {
         monitoring,
         webhooks,
         objects,
-        new StoredCredentials(unsigned, floors.store(), secretKeys, floors.clock()),
+        new StoredCredentials(unsigned, layers.store(), secretKeys, layers.clock()),
         frames,
         Calls.startTimeouts(runner));
   }
 
   private static AdminService admin(
-      Floors floors,
+      Layers layers,
       CommandLog log,
       MemberReports reports,
       SpaceMonitor space,
@@ -413,42 +413,42 @@ public final class ClientApi implements AutoCloseable {
       AuthInterceptor authInterceptor) {
     return new AdminService(
         log,
-        floors.membership(),
-        floors.store(),
-        floors.extents(),
+        layers.membership(),
+        layers.store(),
+        layers.extents(),
         reports,
         space,
         copies,
-        about(floors),
+        about(layers),
         authInterceptor);
   }
 
   /**
    * With a layout, learners are permanent and any voter may become one, so they serve every call.
    */
-  private static BooleanSupplier restriction(Floors floors, CopyGuard copies) {
-    OwnRole role = new OwnRole(floors.membership(), floors.self());
+  private static BooleanSupplier restriction(Layers layers, CopyGuard copies) {
+    OwnRole role = new OwnRole(layers.membership(), layers.self());
     return () -> role.isLearner() && !copies.hasLayout();
   }
 
-  private static AdminService.About about(Floors floors) {
+  private static AdminService.About about(Layers layers) {
     return new AdminService.About(
-        floors.clusterId(), floors.self(), NodeReportService.version(), floors.wallClock());
+        layers.clusterId(), layers.self(), NodeReportService.version(), layers.wallClock());
   }
 
-  private static Monitoring.Sources monitored(Floors floors) {
+  private static Monitoring.Sources monitored(Layers layers) {
     return new Monitoring.Sources(
-        floors.log(),
-        floors.membership(),
-        floors.store(),
-        floors.hub(),
-        floors.extents(),
-        floors.report().disk(),
-        floors.peers(),
-        floors.recent(),
-        floors.clusterId(),
-        floors.quotaBytes(),
-        floors.wallClock());
+        layers.log(),
+        layers.membership(),
+        layers.store(),
+        layers.hub(),
+        layers.extents(),
+        layers.report().disk(),
+        layers.peers(),
+        layers.recent(),
+        layers.clusterId(),
+        layers.quotaBytes(),
+        layers.wallClock());
   }
 
   public Monitoring monitoring() {
@@ -470,7 +470,7 @@ public final class ClientApi implements AutoCloseable {
   }
 
   /** For the port. */
-  public Served served() {
+  public PortServices served() {
     return served;
   }
 

@@ -55,7 +55,7 @@ final class NoSpaceFilter {
 
   private static Committed answer(Committed put) {
     return OF_THE_PUT.contains(put.outcome().getRefusal().getCode())
-        ? new Committed(put.index(), EntryContext.refuse(ErrorCode.NO_SPACE))
+        ? new Committed(put.index(), EntryContext.reject(ErrorCode.NO_SPACE))
         : put;
   }
 }

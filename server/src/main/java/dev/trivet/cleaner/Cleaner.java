@@ -4,7 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -151,9 +151,9 @@ public final class Cleaner {
   }
 
   /** The space for copies: that of the fullest member, unless a layout spreads the extents. */
-  private Room room() {
-    Room spread = extents.spreadRoom();
-    Room room = spread == null ? extents.fullestRoom() : spread;
+  private ExtentCapacity room() {
+    ExtentCapacity spread = extents.spreadRoom();
+    ExtentCapacity room = spread == null ? extents.fullestRoom() : spread;
     return room == null ? disk.room() : room;
   }
 
@@ -216,7 +216,7 @@ public final class Cleaner {
     if (now.isBefore(pausedUntil)) {
       return null;
     }
-    Room room = room();
+    ExtentCapacity room = room();
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {

@@ -8,7 +8,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.Erasures;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.DeletedData;
-import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -84,7 +84,8 @@ final class Eraser {
       // The slices of deleted files must be gone, or their extents would not be known yet.
       if (Erasures.isRewriting(last)
           && (round == null || request != last.getNumber())
-          && !Sweep.hasBacklog(view, /* pausesClones= */ mode == Mode.SHORT_OF_SPACE)) {
+          && !VolumeGarbageCollector.hasBacklog(
+              view, /* pausesClones= */ mode == Mode.SHORT_OF_SPACE)) {
         request = last.getNumber();
         finishedRounds = 0;
         counts.clear().setNumber(request).setRequestedMillis(last.getRequestedMillis());

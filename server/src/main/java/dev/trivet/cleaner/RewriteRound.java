@@ -1,9 +1,9 @@
 package dev.trivet.cleaner;
 
+import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.log.VolumeRecord;

@@ -3,7 +3,7 @@ package dev.trivet.extents;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.io.InodeGauge;
 import dev.trivet.extents.io.Inodes;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -109,8 +109,8 @@ public final class DiskSpace {
       return Math.max(reserveBytes / 2, MIN_FREE_BYTES);
     }
 
-    public Room room() {
-      return new Room(totalBytes, aboveSoftLimit(), aboveHardLimit());
+    public ExtentCapacity room() {
+      return new ExtentCapacity(totalBytes, aboveSoftLimit(), aboveHardLimit());
     }
 
     /** Whether the soft limit is close enough that deleted extents should be freed early. */
@@ -154,7 +154,7 @@ public final class DiskSpace {
   }
 
   /** The same measurement, relative to the limits. */
-  public Room room() {
+  public ExtentCapacity room() {
     return usage().room();
   }
 

@@ -3,7 +3,7 @@ package dev.trivet.extents;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -52,8 +52,8 @@ final class ExtentDirectory {
       listed.filter(ExtentDirectory::isShard).forEach(shards::add);
     }
 
-    Folders.sync(root);
-    Folders.sync(root.toAbsolutePath().resolve("..").normalize());
+    Directories.sync(root);
+    Directories.sync(root.toAbsolutePath().resolve("..").normalize());
   }
 
   Path intact(ExtentId id) {
@@ -113,7 +113,7 @@ final class ExtentDirectory {
               // Created concurrently for another extent, whose thread may not have synced it yet.
             }
           });
-      disk.sync(() -> Folders.sync(root));
+      disk.sync(() -> Directories.sync(root));
     } catch (IOException e) {
       throw Disk.failure("creating the directory " + shard, e);
     }

@@ -2,7 +2,7 @@ package dev.trivet.extents;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentDiscardRequest;
@@ -60,20 +60,20 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   }
 
   @Override
-  public StreamObserver<ExtentWrite> write(StreamObserver<ExtentWritten> answer) {
-    ServerCallStreamObserver<ExtentWritten> call = serverCall(answer);
+  public StreamObserver<ExtentWrite> write(StreamObserver<ExtentWritten> response) {
+    ServerCallStreamObserver<ExtentWritten> call = serverCall(response);
     WriteCall writing = new WriteCall(new IncomingCopy(local, writes), call, grpcBytes);
     call.setOnCancelHandler(writing::abandon);
     return writing;
   }
 
   @Override
-  public void read(ExtentReadRequest request, StreamObserver<ExtentFrame> answer) {
+  public void read(ExtentReadRequest request, StreamObserver<ExtentFrame> response) {
     if (!reads.tryAcquire()) {
-      answer.onError(PeerErrors.toStatus(tooMany("reads", MAX_READS)));
+      response.onError(PeerErrors.toStatus(tooMany("reads", MAX_READS)));
       return;
     }
-    ReadCall reading = new ReadCall(local, request, serverCall(answer));
+    ReadCall reading = new ReadCall(local, request, serverCall(response));
     Thread.ofVirtual()
         .name("extent-read")
         .start(
@@ -87,9 +87,9 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   }
 
   @Override
-  public void stat(ExtentStatRequest request, StreamObserver<ExtentStatResponse> answer) {
+  public void stat(ExtentStatRequest request, StreamObserver<ExtentStatResponse> response) {
     if (request.getIdsCount() > MAX_STAT_IDS) {
-      answer.onError(
+      response.onError(
           PeerErrors.toStatus(
               ErrorCode.INVALID_ARGUMENT.exception(
                   "at most " + MAX_STAT_IDS + " ids at once, got " + request.getIdsCount())));
@@ -109,7 +109,7 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
         }
       }
     } catch (IllegalArgumentException e) {
-      answer.onError(
+      response.onError(
           PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));
       return;
     }
@@ -119,30 +119,31 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
           .forEach(id -> found.addDamagedIds(id.toByteString()));
     }
     if (request.getWithRoom()) {
-      Room room = local.space().room();
+      ExtentCapacity room = local.space().room();
       found
           .setDiskTotalBytes(room.totalBytes())
           .setAboveSoftLimitBytes(room.aboveSoftLimit())
           .setAboveHardLimitBytes(room.aboveHardLimit());
     }
-    answer.onNext(found.build());
-    answer.onCompleted();
+    response.onNext(found.build());
+    response.onCompleted();
   }
 
   @Override
-  public void discard(ExtentDiscardRequest request, StreamObserver<ExtentDiscardResponse> answer) {
+  public void discard(
+      ExtentDiscardRequest request, StreamObserver<ExtentDiscardResponse> response) {
     try {
       local.delete(ExtentId.of(request.getId()));
     } catch (IllegalArgumentException e) {
-      answer.onError(
+      response.onError(
           PeerErrors.toStatus(ErrorCode.INVALID_ARGUMENT.exception("no extent id: " + e, e)));
       return;
     } catch (TrivetException e) {
-      answer.onError(PeerErrors.toStatus(e));
+      response.onError(PeerErrors.toStatus(e));
       return;
     }
-    answer.onNext(ExtentDiscardResponse.getDefaultInstance());
-    answer.onCompleted();
+    response.onNext(ExtentDiscardResponse.getDefaultInstance());
+    response.onCompleted();
   }
 
   private static TrivetException tooMany(String what, int allowed) {
@@ -152,8 +153,8 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
         new IllegalStateException("extent " + what + " at once: allowed are " + allowed));
   }
 
-  private static <A> ServerCallStreamObserver<A> serverCall(StreamObserver<A> answer) {
+  private static <A> ServerCallStreamObserver<A> serverCall(StreamObserver<A> response) {
     // gRPC guarantees this type on the server side.
-    return (ServerCallStreamObserver<A>) answer;
+    return (ServerCallStreamObserver<A>) response;
   }
 }

@@ -1,10 +1,10 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.extents.io.Chunk;
-import dev.trivet.extents.placement.Room;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.common.LostRanges;
+import dev.trivet.extents.io.Chunk;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.layout.HolderMap;
 import dev.trivet.state.entry.ExtentId;
@@ -52,7 +52,7 @@ public interface ExtentStorage {
    * The cluster's space if a layout spreads the extents; null if every member stores all. Does not
    * block.
    */
-  default @Nullable Room spreadRoom() {
+  default @Nullable ExtentCapacity spreadRoom() {
     return null;
   }
 
@@ -60,7 +60,7 @@ public interface ExtentStorage {
    * The space of the fullest reachable member, which limits background work that writes on all
    * members; null if there is only this node's. Waits for the members' responses.
    */
-  default @Nullable Room fullestRoom() {
+  default @Nullable ExtentCapacity fullestRoom() {
     return null;
   }
 
@@ -91,8 +91,7 @@ public interface ExtentStorage {
   }
 
   /**
-   * Called between the steps of background work; see {@link
-   * dev.trivet.extents.io.CommitPriority}.
+   * Called between the steps of background work; see {@link dev.trivet.extents.io.CommitPriority}.
    */
   default void giveWay() {}
 

@@ -6,14 +6,14 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.io.BlockChecksums;
+import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.extents.io.Chunk;
 import dev.trivet.extents.io.Crc64Nvme;
-import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.extents.io.DirectWriter;
 import dev.trivet.extents.io.DiskThreads.Pending;
 import dev.trivet.frames.ExtentFrames;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -191,7 +191,7 @@ final class ExtentWriter implements AutoCloseable {
             channel.force(true);
             channel.close();
             Files.move(part, whole, StandardCopyOption.ATOMIC_MOVE);
-            syncFolder();
+            syncDirectory();
           });
     } catch (IOException e) {
       throw Disk.failure("completing " + whole, e);
@@ -204,9 +204,9 @@ final class ExtentWriter implements AutoCloseable {
    * Syncs the directory. On a failure it removes the file, because the entry may not be durable and
    * will not be acknowledged.
    */
-  private void syncFolder() throws IOException {
+  private void syncDirectory() throws IOException {
     try {
-      Folders.sync(whole.toAbsolutePath().resolveSibling("."));
+      Directories.sync(whole.toAbsolutePath().resolveSibling("."));
     } catch (IOException e) {
       Files.deleteIfExists(whole);
       throw e;

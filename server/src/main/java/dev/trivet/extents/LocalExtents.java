@@ -71,10 +71,10 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private volatile IntSupplier featureLevel = () -> 0;
   private volatile boolean isClosed;
 
-  private LocalExtents(Path folder, DiskSpace space, Disk disk) {
+  private LocalExtents(Path directory, DiskSpace space, Disk disk) {
     this.disk = disk;
     this.space = space;
-    this.files = new ExtentDirectory(folder, disk);
+    this.files = new ExtentDirectory(directory, disk);
     this.index = new ExtentIndex(files);
   }
 
@@ -84,8 +84,8 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    *
    * @throws IOException if the directory cannot be created, listed or written
    */
-  public static LocalExtents open(Path folder) throws IOException {
-    LocalExtents extents = open(folder, DiskSpace.UNKNOWN);
+  public static LocalExtents open(Path directory) throws IOException {
+    LocalExtents extents = open(directory, DiskSpace.UNKNOWN);
     extents.tidy(() -> false);
     return extents;
   }
@@ -94,12 +94,12 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
    * Opens the directory for a node, without listing its files; the node's {@link MissingFetcher}
    * does that in the background. Extents are rejected at the hard limit of this disk.
    */
-  public static LocalExtents open(Path folder, DiskSpace space) throws IOException {
-    return open(folder, space, new Disk());
+  public static LocalExtents open(Path directory, DiskSpace space) throws IOException {
+    return open(directory, space, new Disk());
   }
 
-  static LocalExtents open(Path folder, DiskSpace space, Disk disk) throws IOException {
-    LocalExtents extents = new LocalExtents(folder, space, disk);
+  static LocalExtents open(Path directory, DiskSpace space, Disk disk) throws IOException {
+    LocalExtents extents = new LocalExtents(directory, space, disk);
     extents.files.open();
     return extents;
   }

@@ -113,7 +113,7 @@ final class MissingRows {
   /**
    * Adds rows for the extents that were set aside, and removes unreferenced ones once no reader
    * holds them. An extent unknown to the state may be referenced by an entry that is not applied
-   * yet, so it is left to the {@link Sweeper}.
+   * yet, so it is left to the {@link ExtentGarbageCollector}.
    */
   void noteDamaged() {
     for (ExtentId id : local.damaged()) {

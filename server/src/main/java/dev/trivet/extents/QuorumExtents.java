@@ -6,11 +6,11 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.placement.ExtentCapacity;
+import dev.trivet.extents.placement.Placement;
 import dev.trivet.extents.quorum.Destination;
 import dev.trivet.extents.quorum.FramedDestination;
 import dev.trivet.extents.quorum.QuorumWrite;
-import dev.trivet.extents.placement.Placement;
-import dev.trivet.extents.placement.Room;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.peer.frames.BufferQuota;
@@ -289,12 +289,12 @@ public final class QuorumExtents implements ExtentStorage {
   }
 
   @Override
-  public @Nullable Room spreadRoom() {
+  public @Nullable ExtentCapacity spreadRoom() {
     return placement.clusterRoom();
   }
 
   @Override
-  public Room fullestRoom() {
+  public ExtentCapacity fullestRoom() {
     return placement.fullestRoom();
   }
 

@@ -1,8 +1,8 @@
 package dev.trivet.extents;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.Conditions;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentReadRequest;

@@ -10,8 +10,8 @@
  * other nodes.
  *
  * <p>In the background, {@code MissingFetcher} copies the extents that this node lacks, {@code
- * Scrubber} verifies checksums, and {@code Sweeper} unlinks unreferenced files. Each has its own
- * thread.
+ * Scrubber} verifies checksums, and {@code ExtentGarbageCollector} unlinks unreferenced files. Each
+ * has its own thread.
  *
  * <p>With a layout, {@code placement} says which three members hold an extent, and {@code moves}
  * copies and unlinks partitions. Without one, all members store everything and the voters are the

@@ -7,11 +7,11 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.posix.DelegationRules;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sessions.LockTurn;
 import dev.trivet.proto.sessions.LocksDecision;
 import dev.trivet.proto.sessions.LocksRequest;
 import dev.trivet.proto.sessions.LocksResponse;
-import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.sharing.LockEpoch;
 import dev.trivet.proto.sharing.LockUpdate;
 import dev.trivet.proto.sharing.Mount;
@@ -99,7 +99,7 @@ public final class LeaderLocks implements LockDecisions {
       if (!mounts.getLocksInMemory()
           || !epoch.equals(request.getEpoch())
           || Long.compareUnsigned(request.getLastChange(), mounts.getPosition()) > 0) {
-        return describe(request, mounts, Ruling.of(LocksResponse.Status.STALE));
+        return describe(request, mounts, LockResult.of(LocksResponse.Status.STALE));
       }
       LocksDecision recall = recallIfOffered(view, session, mounts, request.getUpdate());
       return recall != null
@@ -168,7 +168,8 @@ public final class LeaderLocks implements LockDecisions {
     }
   }
 
-  private static LocksDecision describe(LocksRequest request, VolumeMounts mounts, Ruling ruling) {
+  private static LocksDecision describe(
+      LocksRequest request, VolumeMounts mounts, LockResult ruling) {
     LocksDecision.Builder decision = LocksDecision.newBuilder().setIsQueued(ruling.isQueued());
     MountUpdateResult.Builder result =
         decision.getResponseBuilder().setStatus(ruling.status()).getResultBuilder();

@@ -69,19 +69,19 @@ final class VolumeLocks {
   }
 
   /** The request's session must be one of the volume's. */
-  Ruling decide(LocksRequest request, long nowNanos) {
+  LockResult decide(LocksRequest request, long nowNanos) {
     Holder holder = holders.computeIfAbsent(request.getSessionId(), _ -> new Holder());
     if (request.getSequence() <= holder.lastSequence) {
-      return Ruling.of(LocksResponse.Status.STALE);
+      return LockResult.of(LocksResponse.Status.STALE);
     }
     // A request that is rejected is decided a second time, and must not count as stale then.
     holder.lastSequence = request.getSequence() - 1;
-    Ruling ruling = apply(request, holder, nowNanos);
+    LockResult ruling = apply(request, holder, nowNanos);
     holder.lastSequence = request.getSequence();
     return ruling;
   }
 
-  private Ruling apply(LocksRequest request, Holder holder, long nowNanos) {
+  private LockResult apply(LocksRequest request, Holder holder, long nowNanos) {
     return switch (request.getRequestCase()) {
       case UPDATE ->
           withFile(request.getUpdate().getInode(), file -> update(request, holder, file, nowNanos));
@@ -91,13 +91,13 @@ final class VolumeLocks {
               request.getWaitEnded(),
               file -> {
                 file.dequeueAll(request.getSessionId());
-                return Ruling.DONE;
+                return LockResult.DONE;
               });
       case REQUEST_NOT_SET -> throw ErrorCode.INVALID_ARGUMENT.exception("the request is empty");
     };
   }
 
-  private Ruling withFile(long inode, Function<LockedFile, Ruling> change) {
+  private LockResult withFile(long inode, Function<LockedFile, LockResult> change) {
     LockedFile file = files.computeIfAbsent(inode, _ -> new LockedFile(memory));
     try {
       return change.apply(file);
@@ -109,14 +109,14 @@ final class VolumeLocks {
     }
   }
 
-  private Ruling update(LocksRequest request, Holder holder, LockedFile file, long nowNanos) {
+  private LockResult update(LocksRequest request, Holder holder, LockedFile file, long nowNanos) {
     long session = request.getSessionId();
     LockUpdate update = request.getUpdate();
     LockRanges.requireValid(update);
     file.expire(nowNanos);
     if (!update.getIsHeld() && update.getRangesCount() > 0) {
       if (!unreported.isEmpty()) {
-        return Ruling.recovering(List.copyOf(unreported));
+        return LockResult.recovering(List.copyOf(unreported));
       }
       SequencedMap<Long, LockRange> conflicts = file.conflicts(session, update.getRangesList());
       boolean waits = update.hasAwaited() && !update.getIsTest();
@@ -126,11 +126,11 @@ final class VolumeLocks {
               : waits ? file.earlierThan(session, update.getAwaited()) : null;
       if (conflict != null) {
         boolean isQueued = waits && file.enqueue(session, update.getAwaited(), nowNanos);
-        return Ruling.conflict(conflict, List.copyOf(conflicts.keySet()), isQueued);
+        return LockResult.conflict(conflict, List.copyOf(conflicts.keySet()), isQueued);
       }
     }
     if (update.getIsTest()) {
-      return Ruling.DONE;
+      return LockResult.DONE;
     }
     if (update.hasAwaited()) {
       file.dequeue(session, update.getAwaited());
@@ -142,10 +142,10 @@ final class VolumeLocks {
    * Checks no conflicts. A report may have a lock whose release the previous leader has already
    * acted on, and which the mount now releases again.
    */
-  private Ruling report(LocksRequest request, Holder holder) {
+  private LockResult report(LocksRequest request, Holder holder) {
     request.getReport().getFilesList().forEach(LockRanges::requireValid);
     for (LockUpdate update : request.getReport().getFilesList()) {
-      Ruling ruling =
+      LockResult ruling =
           withFile(update.getInode(), file -> replace(request, holder, file, update, true));
       if (ruling.status() != LocksResponse.Status.DECIDED) {
         return ruling;
@@ -163,10 +163,10 @@ final class VolumeLocks {
               });
       unreported.remove(request.getSessionId());
     }
-    return Ruling.DONE;
+    return LockResult.DONE;
   }
 
-  private static Ruling replace(
+  private static LockResult replace(
       LocksRequest request, Holder holder, LockedFile file, LockUpdate update, boolean isHeld) {
     long inode = update.getInode();
     boolean isLocked = update.getRangesCount() > 0;
@@ -174,14 +174,14 @@ final class VolumeLocks {
       LockRanges.requireFewFiles(holder.files.size() + 1);
     }
     if (!file.replace(request.getSessionId(), update.getRangesList(), isHeld)) {
-      return Ruling.of(LocksResponse.Status.FULL);
+      return LockResult.of(LocksResponse.Status.FULL);
     }
     if (isLocked) {
       holder.files.put(inode, request.getSequence());
     } else {
       holder.files.remove(inode);
     }
-    return Ruling.DONE;
+    return LockResult.DONE;
   }
 
   /** As {@link LockedFile#turn}. */

@@ -11,7 +11,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import dev.trivet.state.volumes.Mutations;
-import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.index.IndexUpdater;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
@@ -94,7 +94,8 @@ public final class OfflineReplay {
   private void sweep() {
     Batch rows = state.store().begin();
     IndexUpdater index = IndexUpdater.of(rows);
-    Sweep.step(new EntryContext(rows, nextPosition(), 0), Mutations.MAX_OPERATIONS);
+    VolumeGarbageCollector.step(
+        new EntryContext(rows, nextPosition(), 0), Mutations.MAX_OPERATIONS);
     index.flush();
     state.store().commit(rows, last);
   }

@@ -4,7 +4,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.journal.SegmentManifest;
 import dev.trivet.store.ChecksummedFile;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
@@ -72,7 +72,7 @@ public final class SegmentFiles implements Segments, Closeable {
       return Files.notExists(directory);
     }
     // A process that was killed may have renamed the manifest without syncing the directory.
-    Folders.sync(dataDirectory);
+    Directories.sync(dataDirectory);
     try {
       SegmentManifest stored = SegmentManifest.parseFrom(manifestFile.read());
       if (stored.getMemberId() == manifest.getMemberId()) {
@@ -169,14 +169,14 @@ public final class SegmentFiles implements Segments, Closeable {
       }
       channel.force(true);
     }
-    Folders.sync(directory);
-    Folders.sync(dataDirectory);
+    Directories.sync(directory);
+    Directories.sync(dataDirectory);
   }
 
   private void save(SegmentManifest next) throws IOException {
     requireOpen();
     manifestFile.write(next.toByteArray());
-    Folders.sync(dataDirectory);
+    Directories.sync(dataDirectory);
     manifest = next;
   }
 

@@ -2,8 +2,8 @@ package dev.trivet.journal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.state.journals.Journals;
 import dev.trivet.state.journals.JournalInvariant;
+import dev.trivet.state.journals.Journals;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;

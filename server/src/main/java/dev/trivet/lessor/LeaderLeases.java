@@ -58,7 +58,7 @@ final class LeaderLeases implements LeaderCalls {
     }
     return call(current, stub -> stub.renew(request.build()))
         .thenApply(
-            answer -> answer.getTtlSecondsList().stream().mapToLong(Long::longValue).toArray());
+            response -> response.getTtlSecondsList().stream().mapToLong(Long::longValue).toArray());
   }
 
   @Override

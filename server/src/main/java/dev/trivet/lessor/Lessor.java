@@ -22,8 +22,8 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.state.Applied;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.leases.LeaseQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import io.grpc.BindableService;
@@ -95,7 +95,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   /** Leases per command, limited so that the apply thread is not blocked for long. */
   private static final int EXPIRE_LIMIT = 200;
 
-  private static final long ANSWER_WAIT_SECONDS = 10;
+  private static final long RESPONSE_WAIT_SECONDS = 10;
 
   /**
    * After a shorter stall, a holder that renews in time has time left or is still waiting for its
@@ -325,11 +325,11 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   /**
    * Waits for the log, as renewals do. A long wait means that no lease could be renewed meanwhile.
    */
-  private <T> T await(CompletableFuture<T> answer)
+  private <T> T await(CompletableFuture<T> response)
       throws InterruptedException, ExecutionException, TimeoutException {
     long askedNanos = thread.nanos().getAsLong();
     try {
-      return thread.waits().get(answer, ANSWER_WAIT_SECONDS);
+      return thread.waits().get(response, RESPONSE_WAIT_SECONDS);
     } finally {
       long silentNanos = thread.nanos().getAsLong() - askedNanos;
       if (silentNanos > TimeUnit.MILLISECONDS.toNanos(LONGEST_SILENCE_MILLIS)) {

@@ -31,7 +31,7 @@ final class Renewals {
   private static final int MAX_UNDER_WAY = 2;
 
   /** Longer than an election. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final Set<ErrorCode> PASSING =
       EnumSet.of(
@@ -142,7 +142,7 @@ final class Renewals {
   }
 
   private boolean isYoung(List<Waiting> group) {
-    return nanos.getAsLong() - group.getFirst().sinceNanos() < PATIENCE_NANOS;
+    return nanos.getAsLong() - group.getFirst().sinceNanos() < TIMEOUT_NANOS;
   }
 
   private static boolean isPassing(Throwable failure) {

@@ -3,7 +3,7 @@ package dev.trivet.node;
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.frames.FrameHandler;
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.limits.HandshakeGate;
 import dev.trivet.api.s3.S3Options;
 import dev.trivet.api.s3.S3Port;
@@ -46,7 +46,7 @@ public final class ApiLayer {
     ClientApi api =
         node.own(
             ClientApi.open(
-                floors(node, options, below),
+                layers(node, options, below),
                 below.replication().locks(),
                 node.runner(),
                 watchIdle));
@@ -71,11 +71,11 @@ public final class ApiLayer {
     return new ApiLayer(node, options, below, api);
   }
 
-  private static ClientApi.Floors floors(NodeContext node, NodeOptions options, PeerLayer below) {
+  private static ClientApi.Layers layers(NodeContext node, NodeOptions options, PeerLayer below) {
     StorageLayer storage = below.storage();
     ReplicationLayer replication = below.replication();
     Replica replica = replication.replica();
-    return new ClientApi.Floors(
+    return new ClientApi.Layers(
         replica,
         replica,
         storage.store(),
@@ -108,7 +108,7 @@ public final class ApiLayer {
   /**
    * Opens the client port, and the S3 port if the options have one. Returns what the first serves.
    */
-  public Served serve() throws IOException {
+  public PortServices serve() throws IOException {
     StorageLayer storage = below.storage();
     ScrubService scrubs =
         new ScrubService(
@@ -116,7 +116,7 @@ public final class ApiLayer {
             storage.channels(),
             storage.placement()::absentHolders,
             storage.placement()::isReplaced);
-    Served served = api.console().addTo(api.served().with(scrubs)).to(options.origins());
+    PortServices served = api.console().addTo(api.served().with(scrubs)).to(options.origins());
     HandshakeGate gate =
         new HandshakeGate(new CatchUpProbe(below.replication().replica())::isBehind);
     node.own(

@@ -6,14 +6,14 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.proto.etcd.CompactionRequest;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.keys.KeyQueries;
 import dev.trivet.state.keys.RevisionGaps;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class AutoCompaction implements AutoCloseable {
   private static final long MAX_WITHOUT_GAP = 100_000;
 
   /** Root exists whenever authentication is on. */
-  private static final Asker ROOT = Asker.newBuilder().setUser("root").build();
+  private static final Principal ROOT = Principal.newBuilder().setUser("root").build();
 
   private final CommandLog log;
   private final Store store;

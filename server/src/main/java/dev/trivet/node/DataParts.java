@@ -31,23 +31,23 @@ final class DataParts {
   /**
    * @throws dev.trivet.errors.TrivetException DATA_CORRUPT if a part is missing
    */
-  static void requireAll(Path folder) throws IOException {
-    require(Store.exists(folder.resolve(STORE)), folder, STORE);
-    require(Files.isDirectory(folder.resolve(EXTENTS)), folder, EXTENTS);
-    require(RaftFiles.exist(folder), folder, "raft");
+  static void requireAll(Path directory) throws IOException {
+    require(Store.exists(directory.resolve(STORE)), directory, STORE);
+    require(Files.isDirectory(directory.resolve(EXTENTS)), directory, EXTENTS);
+    require(RaftFiles.exist(directory), directory, "raft");
   }
 
   /** Makes the existence of all parts durable. The caller syncs the data directory itself. */
-  static void sync(Path folder) throws IOException {
-    RaftFiles.sync(folder);
+  static void sync(Path directory) throws IOException {
+    RaftFiles.sync(directory);
   }
 
   /** Measures all but the extents, which may be millions of files. */
-  static NodeDiagnostics.Builder measure(Path folder) {
-    long storeBytes = sizeOf(folder.resolve(STORE).toFile());
+  static NodeDiagnostics.Builder measure(Path directory) {
+    long storeBytes = sizeOf(directory.resolve(STORE).toFile());
     long logBytes =
         Stream.of("raft", "journal", "segments", SPOOL)
-            .mapToLong(part -> sizeOf(folder.resolve(part).toFile()))
+            .mapToLong(part -> sizeOf(directory.resolve(part).toFile()))
             .sum();
     return NodeDiagnostics.newBuilder().setStoreBytes(storeBytes).setLogBytes(logBytes);
   }
@@ -59,11 +59,11 @@ final class DataParts {
         .sum();
   }
 
-  private static void require(boolean isThere, Path folder, String part) {
+  private static void require(boolean isThere, Path directory, String part) {
     if (!isThere) {
       throw ErrorCode.DATA_CORRUPT.exception(
           "%s has lost its part '%s', so this node cannot continue under its old identity. Empty the"
-                  .formatted(folder, part)
+                  .formatted(directory, part)
               + " directory, start the node, and add it with 'trivet cluster add NAME'");
     }
   }

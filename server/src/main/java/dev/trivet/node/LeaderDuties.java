@@ -5,7 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DropGarbage;
@@ -18,13 +18,13 @@ import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.backup.content.RestoreCleanup;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.standby.StandbyState;
-import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.keys.KeyQueries;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.state.objects.LifecycleScan;
 import dev.trivet.state.objects.ObjectCommands;
-import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbyWork;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.index.IndexBackfill;
 import dev.trivet.store.Cursor;
@@ -86,7 +86,7 @@ final class LeaderDuties implements AutoCloseable {
   private final Store store;
   private final SteadyClock clock;
   private final String self;
-  private final Supplier<Room> fullestRoom;
+  private final Supplier<ExtentCapacity> fullestRoom;
   private final LifecycleScan lifecycle = new LifecycleScan();
   private final List<Duty> duties =
       List.of(
@@ -97,10 +97,14 @@ final class LeaderDuties implements AutoCloseable {
    * The fullest member's space; null on a follower and while no work depends on it. It is measured
    * by the duty that may wait for other members.
    */
-  private volatile @Nullable Room room;
+  private volatile @Nullable ExtentCapacity room;
 
   LeaderDuties(
-      CommandLog log, Store store, SteadyClock clock, String self, Supplier<Room> fullestRoom) {
+      CommandLog log,
+      Store store,
+      SteadyClock clock,
+      String self,
+      Supplier<ExtentCapacity> fullestRoom) {
     this.fullestRoom = fullestRoom;
     this.log = log;
     this.store = store;
@@ -174,18 +178,18 @@ final class LeaderDuties implements AutoCloseable {
   }
 
   private boolean hasRoomForBackfill() {
-    Room fullest = room;
+    ExtentCapacity fullest = room;
     return fullest != null && !fullest.isNearlyFull();
   }
 
   /** An unfilled clone is usable, because it reads the rows of its origin. */
   private boolean pausesClones(ReadView view) {
-    Room fullest = room;
+    ExtentCapacity fullest = room;
     return fullest != null && fullest.isNearlyFull() && mayPause(view);
   }
 
   private boolean pausesMerge(ReadView view) {
-    Room fullest = room;
+    ExtentCapacity fullest = room;
     return fullest != null
         && fullest.aboveHardLimit() < -MERGE_MARGIN_BYTES
         && mayPause(view)
@@ -239,7 +243,8 @@ final class LeaderDuties implements AutoCloseable {
 
   private boolean hasBacklog(ReadView view) {
     boolean hasDeletions =
-        KeyQueries.hasCompactionBacklog(view) || Sweep.hasBacklog(view, pausesClones(view));
+        KeyQueries.hasCompactionBacklog(view)
+            || VolumeGarbageCollector.hasBacklog(view, pausesClones(view));
     return (hasDeletions && !StandbyState.isActive(view))
         || (StandbyWork.hasBacklog(view) && !pausesMerge(view))
         || (hasRoomForBackfill() && IndexBackfill.hasBacklog(view));

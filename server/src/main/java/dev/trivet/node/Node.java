@@ -3,10 +3,10 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.ClientApi;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
+import dev.trivet.common.PrivateDirectory;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.DiskSpace;
-import dev.trivet.common.PrivateDirectory;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.node.bootstrap.Bootstrap;
 import dev.trivet.node.bootstrap.BootstrapService;
@@ -52,7 +52,7 @@ public final class Node implements AutoCloseable {
   private final Store store;
   private final Member self;
   private final LastWrites lastWrites;
-  private final Served served;
+  private final PortServices served;
 
   private Node(
       Closer closer,
@@ -60,7 +60,7 @@ public final class Node implements AutoCloseable {
       Store store,
       Member self,
       LastWrites lastWrites,
-      Served served) {
+      PortServices served) {
     this.served = served;
     this.lastWrites = lastWrites;
     this.store = store;
@@ -176,7 +176,7 @@ public final class Node implements AutoCloseable {
             data,
             List.of(joinService(identity, replication), exchange));
     exchange.start(node.runner());
-    List<MetricSource> metrics = Upkeep.start(node, options, peers);
+    List<MetricSource> metrics = BackgroundDuties.start(node, options, peers);
     ApiLayer clients = ApiLayer.open(node, options, peers, ClientApi.WATCH_IDLE, commits::around);
     metrics.forEach(clients.api().monitoring()::add);
     if (!identity.isComplete()) {
@@ -186,7 +186,7 @@ public final class Node implements AutoCloseable {
     if (rootPassword != null) {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
-    Served served = clients.serve();
+    PortServices served = clients.serve();
     LOG.info(
         getMarker("Node.serves-at"),
         "{} serves at {}",
@@ -248,7 +248,7 @@ public final class Node implements AutoCloseable {
   }
 
   /** The services and routes of the client port. */
-  Served served() {
+  PortServices served() {
     return served;
   }
 

@@ -45,7 +45,7 @@ final class PurgeDuty implements AutoCloseable {
   private static final Duration INTERVAL = Duration.ofDays(6);
 
   /** For so long a regular run leaves it to clients' writes to displace the old log. */
-  private static final Duration PATIENCE = Duration.ofHours(1);
+  private static final Duration TIMEOUT = Duration.ofHours(1);
 
   /** A run that takes longer counts as failing. A backup or a blocked journal can hold it up. */
   private static final Duration LONGEST_RUN = Duration.ofHours(12);
@@ -172,7 +172,7 @@ final class PurgeDuty implements AutoCloseable {
       return POLL;
     }
     boolean isUrgent =
-        current.result.erasure() > done.erasure() || age.compareTo(INTERVAL.plus(PATIENCE)) >= 0;
+        current.result.erasure() > done.erasure() || age.compareTo(INTERVAL.plus(TIMEOUT)) >= 0;
     Duration pause = advance(current, isUrgent);
     if (run != null && System.nanoTime() - current.beganNanos > LONGEST_RUN.toNanos()) {
       throw ErrorCode.PRECONDITION_FAILED.exception(

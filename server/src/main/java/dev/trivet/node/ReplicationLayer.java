@@ -1,8 +1,8 @@
 package dev.trivet.node;
 
-import dev.trivet.lessor.Lessor;
 import dev.trivet.filelocks.LeaderLocks;
 import dev.trivet.filelocks.LockForwarding;
+import dev.trivet.lessor.Lessor;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.PendingJoins;
 import dev.trivet.replicate.ReplicaConfig;

@@ -7,11 +7,11 @@ import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.Refusal;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.AuthQueries;
@@ -167,7 +167,7 @@ public final class RootPasswordReset {
     Command change =
         Command.newBuilder()
             .setChangePassword(ChangePassword.newBuilder().setName(ROOT).setPassword(hash))
-            .setAskedBy(Asker.newBuilder().setUser(ROOT).setAuthRevision(Long.MAX_VALUE))
+            .setAskedBy(Principal.newBuilder().setUser(ROOT).setAuthRevision(Long.MAX_VALUE))
             .build();
     Outcome outcome = get(log.propose(change), ErrorCode.OUTCOME_UNKNOWN).outcome();
     if (outcome.hasRefusal()) {
@@ -183,8 +183,8 @@ public final class RootPasswordReset {
     }
   }
 
-  private static TrivetException errorOf(Refusal refusal) {
-    return ErrorCode.valueOf(refusal.getCode()).exception(refusal.getMessage());
+  private static TrivetException errorOf(Refusal rejection) {
+    return ErrorCode.valueOf(rejection.getCode()).exception(rejection.getMessage());
   }
 
   private static Path responseFile(Path directory, HashedPassword hash) {

@@ -57,7 +57,7 @@ final class Handshake {
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       return secret.admits(headers.get(SECRET))
           ? next.startCall(call, headers)
-          : refuse(call, ClusterSecret.refusal());
+          : reject(call, ClusterSecret.refusal());
     }
   }
 
@@ -68,7 +68,7 @@ final class Handshake {
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       TrivetException rejection =
           check(String.valueOf(headers.get(CLUSTER)), String.valueOf(headers.get(TO)));
-      return rejection == null ? next.startCall(call, headers) : refuse(call, rejection);
+      return rejection == null ? next.startCall(call, headers) : reject(call, rejection);
     }
 
     /** Returns null if the call is for this node. */
@@ -96,7 +96,7 @@ final class Handshake {
     };
   }
 
-  private static <Q, A> ServerCall.Listener<Q> refuse(
+  private static <Q, A> ServerCall.Listener<Q> reject(
       ServerCall<Q, A> call, TrivetException refusal) {
     call.close(PeerErrors.status(refusal), PeerErrors.trailers(refusal));
     return new ServerCall.Listener<>() {};

@@ -10,14 +10,14 @@ import dev.trivet.state.backup.content.RestoreCleanup;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.standby.StandbyState;
-import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.keys.Compaction;
 import dev.trivet.state.leases.DueTable;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbyWork;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.SnapshotSchedules;
-import dev.trivet.state.volumes.Sweep;
 import dev.trivet.state.volumes.Trash;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.index.IndexBackfill;
 
 /** The leader's commands that expire sessions, tokens and trashed volumes by log time. */
@@ -37,7 +37,7 @@ final class ExpiryCommands {
   /** Expires what is due, and does one step of pending indexing, compaction and file deletion. */
   static Outcome expireDue(EntryContext context, ExpireDue command) {
     if (context.get(Counter.LEADERSHIP_TERM) != context.position().term()) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.NOT_LEADER,
           "term "
               + context.position().term()
@@ -68,7 +68,7 @@ final class ExpiryCommands {
     // A standby's rows stay those of its backup, unfinished work included.
     if (!StandbyState.isActive(context.rows())) {
       Compaction.step(context);
-      Sweep.step(context, command.getLimit(), command.getPausesClones());
+      VolumeGarbageCollector.step(context, command.getLimit(), command.getPausesClones());
     }
     return done();
   }

@@ -16,10 +16,6 @@ import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.standby.StandbyGuard;
-import dev.trivet.state.standby.StandbyState;
-import dev.trivet.state.standby.StandbySteps;
-import dev.trivet.state.webhooks.WebhookCommands;
 import dev.trivet.state.keys.KeyCommands;
 import dev.trivet.state.layout.LayoutCommands;
 import dev.trivet.state.leases.LeaseCommands;
@@ -29,10 +25,14 @@ import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.requests.DeduplicationTable;
 import dev.trivet.state.snapshots.RestoreCommands;
+import dev.trivet.state.standby.StandbyGuard;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.standby.StandbySteps;
+import dev.trivet.state.volumes.FencingRules;
 import dev.trivet.state.volumes.JournalCommands;
 import dev.trivet.state.volumes.SliceMoves;
-import dev.trivet.state.volumes.FencingRules;
 import dev.trivet.state.volumes.index.IndexUpdater;
+import dev.trivet.state.webhooks.WebhookCommands;
 import dev.trivet.store.Batch;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
@@ -57,9 +57,9 @@ public final class StateMachine {
   private static final byte[] PRESENT = {1};
 
   /** The limit for one entry's large responses, which stay in memory until it is committed. */
-  private static final long MAX_ANSWERS_BYTES = 32 << 20;
+  private static final long MAX_RESPONSES_BYTES = 32 << 20;
 
-  private static final int SMALL_ANSWER_BYTES = 64 << 10;
+  private static final int SMALL_RESPONSE_BYTES = 64 << 10;
 
   private final Store store;
   private final ExtentPresence presence;
@@ -203,10 +203,10 @@ public final class StateMachine {
         isFull = context.get(Counter.SPACE_ALARMS) > 0;
       }
       int size = outcome.getSerializedSize();
-      largeBytes += size > SMALL_ANSWER_BYTES ? size : 0;
+      largeBytes += size > SMALL_RESPONSE_BYTES ? size : 0;
       outcomes.add(
-          size > SMALL_ANSWER_BYTES && largeBytes > MAX_ANSWERS_BYTES
-              ? EntryContext.refuse(ErrorCode.ANSWER_FORGOTTEN)
+          size > SMALL_RESPONSE_BYTES && largeBytes > MAX_RESPONSES_BYTES
+              ? EntryContext.reject(ErrorCode.ANSWER_FORGOTTEN)
               : outcome);
       batch.releaseSavepoint();
       index.flush();
@@ -228,16 +228,16 @@ public final class StateMachine {
     context.setUser(command.getAskedBy().getUser());
     int required = FeatureLevel.requiredBy(command);
     if (required > 0 && required > FeatureLevel.in(context.rows())) {
-      return EntryContext.refuse(ErrorCode.UPGRADE_NOT_FINALIZED);
+      return EntryContext.reject(ErrorCode.UPGRADE_NOT_FINALIZED);
     }
-    ErrorCode refusal = Permissions.refuse(access, context.rows(), command);
+    ErrorCode refusal = Permissions.reject(access, context.rows(), command);
     if (refusal == null) {
       refusal = SpaceAlarms.refusal(context, command);
     }
     if (refusal != null) {
-      return EntryContext.refuse(refusal);
+      return EntryContext.reject(refusal);
     }
-    Outcome readOnly = isStandby ? StandbyGuard.refuse(context.rows(), command) : null;
+    Outcome readOnly = isStandby ? StandbyGuard.reject(context.rows(), command) : null;
     if (readOnly != null) {
       return readOnly;
     }
@@ -334,7 +334,7 @@ public final class StateMachine {
   /** Commands on the key space are rejected until a restore has ended. */
   private static Outcome keys(EntryContext context, Supplier<Outcome> command) {
     return context.get(Counter.REVISION) == 0
-        ? EntryContext.refuse(ErrorCode.RESTORING)
+        ? EntryContext.reject(ErrorCode.RESTORING)
         : command.get();
   }
 

@@ -11,9 +11,10 @@ import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.StorageAccess;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.standby.StandbyState;
+import dev.trivet.state.volumes.FencingRules;
 import dev.trivet.state.volumes.MountUpdates;
 import dev.trivet.state.volumes.Mutations;
 import dev.trivet.state.volumes.SessionCommands;
@@ -22,7 +23,6 @@ import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeCommands;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.FencingRules;
 import java.util.function.Consumer;
 
 /**
@@ -48,7 +48,7 @@ final class StorageCommands {
     try {
       commands.authorize(command);
     } catch (TrivetException denied) {
-      return EntryContext.refuse(denied.code(), String.valueOf(denied.getMessage()));
+      return EntryContext.reject(denied.code(), String.valueOf(denied.getMessage()));
     }
     return commands.run(command);
   }

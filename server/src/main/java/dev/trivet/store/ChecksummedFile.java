@@ -23,7 +23,7 @@ public record ChecksummedFile(Path file, long magic, int version, String what) {
     ByteBuffer whole = ByteBuffer.allocate(HEAD_BYTES + payload.length + 4);
     whole.putLong(magic).putInt(version).putInt(payload.length).put(payload);
     whole.putInt(crc(whole.duplicate().flip())).flip();
-    Folders.replaceFile(file, draft(), whole);
+    Directories.replaceFile(file, draft(), whole);
   }
 
   /**

@@ -52,8 +52,8 @@ public final class NativeLibrary {
     for (String entry : classPath.split(File.pathSeparator, -1)) {
       Path jar = Path.of(entry);
       if (String.valueOf(jar.getFileName()).startsWith(JAR)) {
-        Path folder = jar.resolveSibling("native");
-        return Files.isDirectory(folder) ? folder : null;
+        Path directory = jar.resolveSibling("native");
+        return Files.isDirectory(directory) ? directory : null;
       }
     }
     return null;

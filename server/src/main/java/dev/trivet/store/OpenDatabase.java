@@ -98,7 +98,7 @@ final class OpenDatabase implements OpenTables {
 
   private final Rows newest;
   private final SmallSstCompactor smallSstCompactor;
-  private final Reclaimer reclaimer;
+  private final ManualCompactor reclaimer;
 
   /** The cache for the most recently opened view. */
   private volatile MetaRowCache seen = new MetaRowCache(-1);
@@ -121,7 +121,7 @@ final class OpenDatabase implements OpenTables {
             queues,
             () -> openState(entryTombstones));
     this.smallSstCompactor = new SmallSstCompactor(database, families, this::notJoined);
-    this.reclaimer = new Reclaimer(database, families, newest);
+    this.reclaimer = new ManualCompactor(database, families, newest);
   }
 
   /**

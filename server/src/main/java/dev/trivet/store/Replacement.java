@@ -27,16 +27,16 @@ final class Replacement {
 
   /** Replaces the store, which is closed, by a copy of the checkpoint; durable when it returns. */
   void with(Path checkpoint) throws IOException {
-    Folders.deleteTree(incoming);
-    Folders.deleteTree(outgoing);
-    Folders.linkTree(checkpoint, incoming);
+    Directories.deleteTree(incoming);
+    Directories.deleteTree(outgoing);
+    Directories.linkTree(checkpoint, incoming);
     putInPlace();
   }
 
   /** Replaces the store, which is closed, by an empty directory. */
   void withNothing() throws IOException {
-    Folders.deleteTree(incoming);
-    Folders.deleteTree(outgoing);
+    Directories.deleteTree(incoming);
+    Directories.deleteTree(outgoing);
     Files.createDirectories(incoming);
     Files.createFile(incoming.resolve(EMPTIED));
     putInPlace();
@@ -45,8 +45,8 @@ final class Replacement {
   private void putInPlace() throws IOException {
     Files.move(directory, outgoing);
     Files.move(incoming, directory);
-    Folders.sync(directory.toAbsolutePath().resolve("..").normalize());
-    Folders.deleteTree(outgoing);
+    Directories.sync(directory.toAbsolutePath().resolve("..").normalize());
+    Directories.deleteTree(outgoing);
   }
 
   /** Rolls back a replacement that a crash interrupted, or cleans up after a completed one. */
@@ -54,8 +54,8 @@ final class Replacement {
     if (!Files.exists(directory) && Files.exists(outgoing)) {
       Files.move(outgoing, directory);
     }
-    Folders.deleteTree(incoming);
-    Folders.deleteTree(outgoing);
+    Directories.deleteTree(incoming);
+    Directories.deleteTree(outgoing);
   }
 
   /** Whether a store exists here, even if it is in the middle of a replacement. */

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An entry that writes more than fits into memory is written in parts. Until it is committed,
  * all other readers see the previous rows. If the process dies meanwhile, it leaves a partial
- * entry, which {@link #isWhole} reports at the next start. The rows must then be replaced by those
- * of a checkpoint, and the log after it replayed.
+ * entry, which {@link #isConsistent} reports at the next start. The rows must then be replaced by
+ * those of a checkpoint, and the log after it replayed.
  *
  * <p>Threads: {@link #begin} and {@link #commit} are confined to the apply thread. {@link #view} is
  * thread-safe. {@link #putLocal} and {@link #deleteLocal} are for the owner of a node-local table.
@@ -53,7 +53,7 @@ public final class Store implements AutoCloseable {
   /** The hash of all written rows, including parts of an entry. Confined to the apply thread. */
   private long writtenHash;
 
-  private boolean isWhole;
+  private boolean isConsistent;
   private boolean closed;
 
   private Store(Path directory, StoreOptions options, StoreLocation storeLocation) {
@@ -176,8 +176,8 @@ public final class Store implements AutoCloseable {
    * Whether no entry is partly written. False if the previous process died while it wrote an entry
    * in parts; the store's content is then unusable.
    */
-  public boolean isWhole() {
-    return isWhole;
+  public boolean isConsistent() {
+    return isConsistent;
   }
 
   /** The last entry that is in the tables. */
@@ -467,7 +467,7 @@ public final class Store implements AutoCloseable {
     applied = StoreMetadata.applied(rows);
     stateHash = StoreMetadata.hash(rows);
     writtenHash = stateHash;
-    isWhole = StoreMetadata.isWhole(rows);
+    isConsistent = StoreMetadata.isConsistent(rows);
     RowCounts counted = new RowCounts();
     try (Cursor cursor = rows.scan(Table.MISSING, new byte[0], null)) {
       while (cursor.next()) {

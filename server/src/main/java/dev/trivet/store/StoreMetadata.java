@@ -32,7 +32,7 @@ final class StoreMetadata {
   }
 
   /** False if the last write was a part of an entry, and not its final part. */
-  static boolean isWhole(Rows rows) {
+  static boolean isConsistent(Rows rows) {
     return rows.get(Table.LOCAL, PARTS_KEY) == null;
   }
 

@@ -26,7 +26,7 @@ final class Feed {
 
   void offer(KeysChanged change) {
     int size = change.events().size();
-    long weight = Recent.size(change);
+    long weight = RevisionCache.size(change);
     // Other threads can only decrease both counters, so the check needs no lock.
     if (events.get() + size > maxEvents || bytes.get() + weight > MAX_BYTES) {
       lostRevision = change.revision();
@@ -55,7 +55,7 @@ final class Feed {
         change = changes.peek()) {
       taken.add(change);
       sum += change.events().size();
-      weight += Recent.size(change);
+      weight += RevisionCache.size(change);
       changes.remove();
     }
     events.addAndGet(-sum);

@@ -23,10 +23,10 @@ final class UnsyncedWatches {
 
   private final List<Watch> unsynced = new ArrayList<>();
   private final EventSource source;
-  private final Recent recent;
+  private final RevisionCache recent;
   private final Deliveries deliveries;
 
-  UnsyncedWatches(EventSource source, Recent recent, Deliveries deliveries) {
+  UnsyncedWatches(EventSource source, RevisionCache recent, Deliveries deliveries) {
     this.source = source;
     this.recent = recent;
     this.deliveries = deliveries;
@@ -102,7 +102,7 @@ final class UnsyncedWatches {
       }
       return new Batch(batch);
     } catch (RuntimeException e) {
-      if (e instanceof TrivetException refusal && refusal.code() == ErrorCode.COMPACTED) {
+      if (e instanceof TrivetException rejection && rejection.code() == ErrorCode.COMPACTED) {
         endCompacted(watch);
       } else {
         // End only this watch: reads for the others may succeed.

@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
  * buffered for it, so slow watchers use no extra memory. Each watcher tracks the next revision that
  * it needs, so a revision may come from the feed, the source or both.
  *
- * <p>Watchers that lag only slightly are served from the {@link Recent} revisions.
+ * <p>Watchers that lag only slightly are served from the {@link RevisionCache} revisions.
  *
  * <p>Owns the dispatcher thread, which {@link #start} starts and {@link #close} stops. {@link
  * #onApplied} never blocks.
@@ -70,7 +70,7 @@ public final class WatchHub implements AppliedListener, AutoCloseable {
   private final SyncedWatches synced = new SyncedWatches();
   private final UnsyncedWatches unsynced;
   private final Deliveries deliveries = new Deliveries();
-  private final Recent recent = new Recent();
+  private final RevisionCache recent = new RevisionCache();
 
   /** The feed is not polled before this time. */
   private long pausedUntil;

@@ -5,7 +5,7 @@ import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.RequestLimits;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.http.CrossOrigin;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.duties.DutyRunner;
@@ -16,6 +16,7 @@ import dev.trivet.extents.LocalExtents;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.node.ApiLayer;
 import dev.trivet.node.DataLayer;
+import dev.trivet.node.KeyRetention;
 import dev.trivet.node.NodeContext;
 import dev.trivet.node.NodeOptions;
 import dev.trivet.node.NodeTls;
@@ -25,7 +26,6 @@ import dev.trivet.node.SpaceLimits;
 import dev.trivet.node.StorageLayer;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.InitialMember;
-import dev.trivet.node.KeyRetention;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
@@ -148,7 +148,7 @@ public final class ApiNode implements AutoCloseable {
     return new S3Port(api.objects(), api.accessKeys(), List.of(), null, spool, api.monitoring());
   }
 
-  public Served served() {
+  public PortServices served() {
     return api.served();
   }
 

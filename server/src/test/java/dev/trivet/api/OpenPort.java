@@ -1,7 +1,7 @@
 package dev.trivet.api;
 
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptor;
@@ -27,7 +27,7 @@ public final class OpenPort implements AutoCloseable {
     ClientPort port =
         new ClientPort(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            new Served(services, interceptors, Map.of(), Map.of()));
+            new PortServices(services, interceptors, Map.of(), Map.of()));
     port.start();
     return new OpenPort(
         port, NettyChannelBuilder.forAddress("127.0.0.1", port.port()).usePlaintext().build());

@@ -4,7 +4,7 @@ import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.state.entry.ExtentId;
@@ -27,7 +27,7 @@ final class MemoryExtents implements ExtentStorage {
   final Map<ExtentId, Long> badBlocks = new HashMap<>();
 
   /** That of the other members; null if there are none. */
-  @Nullable Room fullestRoom;
+  @Nullable ExtentCapacity fullestRoom;
 
   long uploadedBytes;
   long reserveBytes;
@@ -108,7 +108,7 @@ final class MemoryExtents implements ExtentStorage {
   }
 
   @Override
-  public @Nullable Room fullestRoom() {
+  public @Nullable ExtentCapacity fullestRoom() {
     return fullestRoom;
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.scrub.StoredData;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.blobs.ObjectCommand;
@@ -94,15 +94,15 @@ final class PackingTest {
     node.upgrade();
     IntStream.range(0, 400).forEach(i -> bucket.put("k" + i, OBJECT));
     Cleaner cleaner = node.cleaner(CleanerPolicy.DEFAULT);
-    node.extents.fullestRoom = new Room(1L << 40, 60 << 20, 188 << 20);
+    node.extents.fullestRoom = new ExtentCapacity(1L << 40, 60 << 20, 188 << 20);
 
     node.clean(cleaner);
     assertThat(node.extents.files).isEmpty();
 
-    node.extents.fullestRoom = new Room(1L << 40, 68 << 20, 196 << 20);
+    node.extents.fullestRoom = new ExtentCapacity(1L << 40, 68 << 20, 196 << 20);
     node.proposals =
         command -> {
-          node.extents.fullestRoom = new Room(1L << 40, 60 << 20, 188 << 20);
+          node.extents.fullestRoom = new ExtentCapacity(1L << 40, 60 << 20, 188 << 20);
           return node.apply(command);
         };
     node.clean(cleaner);

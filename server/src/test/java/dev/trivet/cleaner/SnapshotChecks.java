@@ -15,7 +15,7 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
@@ -61,7 +61,7 @@ final class SnapshotChecks {
   /** Each extent counts exactly the live and saved slices that name it. */
   static void assertReferencesAreExact(Rows rows) {
     Map<ExtentId, Long> named = new HashMap<>();
-    SavedRows.forEachExtent(rows, (_, extent) -> named.merge(extent, 1L, Long::sum));
+    CopyOnWriteRows.forEachExtent(rows, (_, extent) -> named.merge(extent, 1L, Long::sum));
     for (Slice slice : parsed(rows, Table.SLICE, new byte[0], Slice.parser())) {
       if (slice.hasExtent()) {
         named.merge(SliceCopier.extentOf(slice), 1L, Long::sum);
@@ -96,17 +96,17 @@ final class SnapshotChecks {
     try (Cursor cursor = rows.scan(Table.SAVED_ROW, new byte[0], null)) {
       while (cursor.next()) {
         byte[] key = cursor.key();
-        ByteBuffer row = ByteBuffer.wrap(SavedRows.rowKeyOf(key));
+        ByteBuffer row = ByteBuffer.wrap(CopyOnWriteRows.rowKeyOf(key));
         long after =
-            previous != null && SavedRows.isSameRow(previous, key)
-                ? SavedRows.generationOf(previous)
+            previous != null && CopyOnWriteRows.isSameRow(previous, key)
+                ? CopyOnWriteRows.generationOf(previous)
                 : 0;
         assertThat(SnapshotTable.all(rows, row.getLong(0)))
             .as("the snapshots that might read a saved row")
             .anyMatch(
                 each ->
                     each.getGeneration() > after
-                        && each.getGeneration() <= SavedRows.generationOf(key)
+                        && each.getGeneration() <= CopyOnWriteRows.generationOf(key)
                         && each.getNextInode() > row.getLong(Long.BYTES));
         previous = key;
       }
@@ -176,7 +176,7 @@ final class SnapshotChecks {
     for (Table table : tables) {
       try (Cursor cursor = rows.scan(table, new byte[0], null)) {
         while (cursor.next()) {
-          if (SavedRows.isSlice(table, cursor.key())) {
+          if (CopyOnWriteRows.isSlice(table, cursor.key())) {
             slices
                 .computeIfAbsent(ByteBuffer.wrap(cursor.key()).getLong(), _ -> new ArrayList<>())
                 .add(parse(cursor.value(), Slice.parser()));

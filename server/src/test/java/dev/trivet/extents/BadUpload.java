@@ -3,8 +3,8 @@ package dev.trivet.extents;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.frames.Frames;
 import dev.trivet.frames.ExtentFrames;
+import dev.trivet.frames.Frames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,7 +80,7 @@ final class MissingFetcherTest {
         .until(() -> nodes.copies(id(first)) == 3 && nodes.copies(id(second)) == 3);
     Path extents = nodes.node(2).folder("extents");
     nodes.stop(2);
-    Folders.deleteTree(extents);
+    Directories.deleteTree(extents);
     nodes.start(2);
     ExtentNode fresh = nodes.node(2);
     assertThat(fresh.local.ids(null, 1)).isEmpty();

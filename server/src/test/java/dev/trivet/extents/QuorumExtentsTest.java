@@ -11,7 +11,7 @@ import dev.trivet.peer.PeerServer;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -186,10 +186,10 @@ final class QuorumExtentsTest {
   void anUploadSucceedsWhenTheOwnDiskFailsAndBothOthersHoldIt() throws IOException {
     nodes.stop(0);
     Path extents = nodes.folder(0).resolve("extents");
-    Folders.deleteTree(extents);
+    Directories.deleteTree(extents);
     nodes.start(0);
     ExtentNode broken = nodes.node(0);
-    Folders.deleteTree(extents);
+    Directories.deleteTree(extents);
     byte[] payload = Bytes.random(new Random(5), 3 * MIB);
 
     ExtentId id = upload(broken, payload);

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.frames.Frames;
 import dev.trivet.frames.ExtentFrames;
+import dev.trivet.frames.Frames;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;

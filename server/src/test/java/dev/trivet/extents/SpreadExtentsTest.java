@@ -218,11 +218,13 @@ final class SpreadExtentsTest {
   void aDownloadThroughANodeWithoutACopyKeepsADeletedExtent() {
     store(ID, 0);
     ExtentNode holder = nodes.node(0);
-    try (Sweeper sweeper =
-        new Sweeper(holder.local, holder.placement, log(holder), InstantSource.system())) {
+    try (ExtentGarbageCollector sweeper =
+        new ExtentGarbageCollector(
+            holder.local, holder.placement, log(holder), InstantSource.system())) {
       try (ExtentStorage.Hold _ = nodes.node(3).extents.hold(List.of(ID))) {
         nodes.delete(ID, 2);
-        nodes.applyEverywhere(2 * Sweeper.GARBAGE_GRACE.toMillis(), Commands.createBucket());
+        nodes.applyEverywhere(
+            2 * ExtentGarbageCollector.GARBAGE_GRACE.toMillis(), Commands.createBucket());
         sweeper.sweepGarbage();
         assertThat(read(3, ID)).isEqualTo(PAYLOAD);
       }

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.Sweeper;
+import dev.trivet.extents.ExtentGarbageCollector;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalRecord;
@@ -81,12 +81,14 @@ final class JournalExtentsTest {
   @Test
   void orphansAreKeptThroughAnOutageUntilTheReplayHasEnded() {
     machine.pass(600 * MINUTE);
-    assertThat(machine.read(Sweeper::uploadsExpiredBefore)).isEqualTo(opened - 60 * MINUTE);
+    assertThat(machine.read(ExtentGarbageCollector::uploadsExpiredBefore))
+        .isEqualTo(opened - 60 * MINUTE);
 
     assertThat(replayAll()).isTrue();
 
     assertThat(machine.content("v")).isEqualTo("before, after");
-    assertThat(machine.read(Sweeper::uploadsExpiredBefore)).isEqualTo(opened + 540 * MINUTE);
+    assertThat(machine.read(ExtentGarbageCollector::uploadsExpiredBefore))
+        .isEqualTo(opened + 540 * MINUTE);
   }
 
   @Test

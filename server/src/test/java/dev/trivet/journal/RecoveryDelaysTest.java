@@ -28,7 +28,7 @@ final class RecoveryDelaysTest {
   @Test
   void aJournalBeyondItsQuotaCostsFewAndSmallCommands() {
     List<Integer> sizes = new ArrayList<>();
-    Outcome rejected = EntryContext.refuse(ErrorCode.QUOTA_EXCEEDED);
+    Outcome rejected = EntryContext.reject(ErrorCode.QUOTA_EXCEEDED);
     JournalReplay replay =
         new JournalReplay(
             command -> {

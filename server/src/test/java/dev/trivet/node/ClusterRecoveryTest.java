@@ -16,7 +16,7 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.recovery.RecoveryReport;
 import dev.trivet.replicate.ratis.RaftFiles;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ final class ClusterRecoveryTest {
 
   @Test
   void aLostStoreIsRebuiltFromTheLogAndMountsAreFenced() throws Exception {
-    Folders.deleteTree(data.resolve(DataParts.STORE));
+    Directories.deleteTree(data.resolve(DataParts.STORE));
 
     RecoveryReport report = recover(data, 1_000);
 
@@ -86,7 +86,7 @@ final class ClusterRecoveryTest {
 
   @Test
   void aDamagedLogIsKeptUpToTheDamageAndLostVersionsAreNotIssuedAgain() throws Exception {
-    Folders.deleteTree(data.resolve(DataParts.STORE));
+    Directories.deleteTree(data.resolve(DataParts.STORE));
     try (Stream<Path> files = Files.list(RaftFiles.logs(data).getFirst())) {
       Path segment =
           files.filter(file -> file.toString().contains("log_inprogress")).findAny().orElseThrow();
@@ -111,10 +111,10 @@ final class ClusterRecoveryTest {
     try (Recovery recovery = Recovery.prepare(data, 0)) {
       before = recovery.report().getFormerClusterId();
       assertThatThrownBy(() -> Recovery.prepare(data, 0)).hasMessageContaining("in use");
-      Folders.linkTree(data, killed);
+      Directories.linkTree(data, killed);
     }
     assertThat(data.resolve("recovery")).doesNotExist();
-    Folders.deleteTree(data);
+    Directories.deleteTree(data);
     Files.move(killed, data);
 
     assertServes();
@@ -130,15 +130,15 @@ final class ClusterRecoveryTest {
     try (Recovery recovery = Recovery.prepare(data, 0)) {
       recovery.commit();
       first = recovery.report();
-      Folders.linkTree(data, killed);
+      Directories.linkTree(data, killed);
     }
     Path staged = killed.resolve("recovery").resolve(first.getClusterId());
 
     for (String part : List.of("store", "raft")) {
-      Folders.deleteTree(killed.resolve(part));
+      Directories.deleteTree(killed.resolve(part));
       assertRecoversAgain(killed, first);
-      Folders.deleteTree(data);
-      Folders.linkTree(killed, data);
+      Directories.deleteTree(data);
+      Directories.linkTree(killed, data);
       Files.move(staged.resolve(part), killed.resolve(part));
       assertRecoversAgain(killed, first);
     }
@@ -149,12 +149,12 @@ final class ClusterRecoveryTest {
 
   private void assertRecoversAgain(Path killed, RecoveryReport first) throws IOException {
     Path copy = directory.resolve("again");
-    Folders.linkTree(killed, copy);
+    Directories.linkTree(killed, copy);
     RecoveryReport second = recover(copy, 0);
     assertThat(second.getWarningsList()).isEmpty();
     assertThat(second.getLastIndex()).isEqualTo(first.getLastIndex() + 1);
     assertThat(second.getRevision()).isGreaterThan(first.getRevision());
-    Folders.deleteTree(copy);
+    Directories.deleteTree(copy);
   }
 
   private static RecoveryReport recover(Path directory, long revisionBump) throws IOException {

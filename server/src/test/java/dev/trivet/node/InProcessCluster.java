@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Futures;
 import dev.trivet.Ports;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
@@ -113,7 +113,7 @@ public final class InProcessCluster implements AutoCloseable {
     return Futures.getUnchecked(requireNonNull(nodes.get(name))).store();
   }
 
-  public Served served(String name) {
+  public PortServices served(String name) {
     return Futures.getUnchecked(requireNonNull(nodes.get(name))).served();
   }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.QuietLog;
 import dev.trivet.duties.Duty;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
@@ -15,7 +15,7 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.state.volumes.Sweep;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
@@ -27,12 +27,13 @@ import org.junit.jupiter.api.Test;
 
 /** The leader's background work on a real state machine, while a member's disk fills up. */
 final class LeaderDutiesTest {
-  private static final Room PLENTY = new Room(1L << 40, 1L << 30, 2L << 30);
-  private static final Room NEARLY_FULL = new Room(1L << 40, 60 << 20, 188 << 20);
+  private static final ExtentCapacity PLENTY = new ExtentCapacity(1L << 40, 1L << 30, 2L << 30);
+  private static final ExtentCapacity NEARLY_FULL =
+      new ExtentCapacity(1L << 40, 60 << 20, 188 << 20);
 
   private final Store store = new MemoryDisk().open();
   private final StateMachine machine = new StateMachine(store, _ -> true);
-  private Room fullest = PLENTY;
+  private ExtentCapacity fullest = PLENTY;
   private long index;
 
   private final LeaderDuties duties =
@@ -84,7 +85,7 @@ final class LeaderDutiesTest {
     work();
     assertThat(isFilled("clone")).isFalse();
     try (ReadView view = store.view()) {
-      assertThat(Sweep.hasBacklog(view, /* pausesClones= */ true)).isFalse();
+      assertThat(VolumeGarbageCollector.hasBacklog(view, /* pausesClones= */ true)).isFalse();
     }
 
     purge("clone");

@@ -10,7 +10,7 @@ import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.recovery.GenerationRecord;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class OutdatedDirectoryTest {
       StoredSamples samples = new StoredSamples(cluster.channel("n1"));
       samples.createBucket();
       cluster.stop("n2");
-      Folders.linkTree(directory.resolve("n2"), directory.resolve("image"));
+      Directories.linkTree(directory.resolve("n2"), directory.resolve("image"));
       long inImage = record("image").getGeneration();
       cluster.start("n2");
       patiently()

@@ -11,12 +11,12 @@ import dev.trivet.proto.etcd.AuthUserDeleteRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.AuthUserRevokeRoleRequest;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteVolume;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.IssueToken;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.TokenRecord;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -185,7 +185,8 @@ final class AccessUpgradeTest {
   }
 
   private String errorAs(String user, Command.Builder command) {
-    return ObjectMachine.error(machine.apply(command.setAskedBy(Asker.newBuilder().setUser(user))));
+    return ObjectMachine.error(
+        machine.apply(command.setAskedBy(Principal.newBuilder().setUser(user))));
   }
 
   private static Command.Builder createVolume(String name) {

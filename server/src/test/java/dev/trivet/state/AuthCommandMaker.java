@@ -12,11 +12,11 @@ import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.AuthUserRevokeRoleRequest;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.IssueToken;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RenewToken;
 import java.util.List;
 import java.util.Random;
@@ -41,7 +41,7 @@ final class AuthCommandMaker {
     }
     return command.toBuilder()
         .setAskedBy(
-            Asker.newBuilder()
+            Principal.newBuilder()
                 .setUser(random.nextInt(3) == 0 ? "alice" : user())
                 .setAuthRevision(random.nextInt(12) == 0 ? revision - 1 : revision))
         .build();

@@ -7,10 +7,10 @@ import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.IssueToken;
+import dev.trivet.proto.log.Principal;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,11 +44,11 @@ final class AuthModel {
     if (!isEnabled) {
       return null;
     }
-    Asker asker = command.getAskedBy();
+    Principal principal = command.getAskedBy();
     return switch (command.getKindCase()) {
       case EXPIRE_DUE, EXPIRE_LEASES, ISSUE_TOKEN, RENEW_TOKEN -> null;
       case PUT, DELETE_RANGE, TXN -> {
-        if (asker.getUser().isEmpty()) {
+        if (principal.getUser().isEmpty()) {
           yield ErrorCode.USER_EMPTY;
         }
         List<Touch> touches = new ArrayList<>();
@@ -59,26 +59,26 @@ final class AuthModel {
           default -> operation.setRequestTxn(command.getTxn());
         }
         collect(operation.build(), keysOnLease, touches);
-        yield first(asker, touches);
+        yield first(principal, touches);
       }
-      case LEASE_GRANT -> user(asker);
+      case LEASE_GRANT -> user(principal);
       case LEASE_REVOKE, LEASE_RENEW -> {
-        ErrorCode userError = user(asker);
+        ErrorCode userError = user(principal);
         long id =
             command.hasLeaseRevoke()
                 ? command.getLeaseRevoke().getID()
                 : command.getLeaseRenew().getID();
         List<Touch> touches = new ArrayList<>();
         collect(id, keysOnLease, touches);
-        yield userError == null && !isRoot(asker) ? first(asker, touches) : userError;
+        yield userError == null && !isRoot(principal) ? first(principal, touches) : userError;
       }
-      default -> admin(asker);
+      default -> admin(principal);
     };
   }
 
   /** Why a user may not read a range, or null if allowed. */
-  @Nullable ErrorCode judgeRead(Asker asker, ByteString key, ByteString end) {
-    return isEnabled ? keys(asker, new Touch(Permission.Type.READ, key, end)) : null;
+  @Nullable ErrorCode judgeRead(Principal principal, ByteString key, ByteString end) {
+    return isEnabled ? keys(principal, new Touch(Permission.Type.READ, key, end)) : null;
   }
 
   private static void collect(
@@ -122,9 +122,9 @@ final class AuthModel {
     }
   }
 
-  private @Nullable ErrorCode first(Asker asker, List<Touch> touches) {
+  private @Nullable ErrorCode first(Principal principal, List<Touch> touches) {
     for (Touch touch : touches) {
-      ErrorCode refusal = keys(asker, touch);
+      ErrorCode refusal = keys(principal, touch);
       if (refusal != null) {
         return refusal;
       }
@@ -132,14 +132,16 @@ final class AuthModel {
     return null;
   }
 
-  private @Nullable ErrorCode keys(Asker asker, Touch touch) {
-    if (asker.getUser().isEmpty()) {
+  private @Nullable ErrorCode keys(Principal principal, Touch touch) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    if (asker.getAuthRevision() < revision) {
+    if (principal.getAuthRevision() < revision) {
       return ErrorCode.AUTH_REVISION_OLD;
     }
-    return isRoot(asker) || mayTouch(asker.getUser(), touch) ? null : ErrorCode.PERMISSION_DENIED;
+    return isRoot(principal) || mayTouch(principal.getUser(), touch)
+        ? null
+        : ErrorCode.PERMISSION_DENIED;
   }
 
   /** A gap between permissions begins at the end of one, so that is where to look. */
@@ -203,25 +205,25 @@ final class AuthModel {
     return end.equals(ByteString.copyFrom(new byte[1])) ? null : end;
   }
 
-  private boolean isRoot(Asker asker) {
-    return users.getOrDefault(asker.getUser(), Set.of()).contains("root");
+  private boolean isRoot(Principal principal) {
+    return users.getOrDefault(principal.getUser(), Set.of()).contains("root");
   }
 
-  private @Nullable ErrorCode user(Asker asker) {
-    if (asker.getUser().isEmpty()) {
+  private @Nullable ErrorCode user(Principal principal) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    return users.containsKey(asker.getUser()) ? null : ErrorCode.PERMISSION_DENIED;
+    return users.containsKey(principal.getUser()) ? null : ErrorCode.PERMISSION_DENIED;
   }
 
-  private @Nullable ErrorCode admin(Asker asker) {
-    if (asker.getUser().isEmpty()) {
+  private @Nullable ErrorCode admin(Principal principal) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    if (!users.containsKey(asker.getUser())) {
+    if (!users.containsKey(principal.getUser())) {
       return ErrorCode.USER_NOT_FOUND;
     }
-    return isRoot(asker) ? null : ErrorCode.PERMISSION_DENIED;
+    return isRoot(principal) ? null : ErrorCode.PERMISSION_DENIED;
   }
 
   /** Why a user is given no token whose password was found right; null: it is given one. */

@@ -7,12 +7,12 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.RangeResponse;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.IssueToken;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RenewToken;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.state.auth.AuthCommands;
@@ -172,7 +172,7 @@ final class AuthModelTest {
           .forEach(command -> apply(machine, store.applied().index() + 1, now, command));
       ByteString salt = ByteString.copyFromUtf8("salt");
       HashedPassword password = HashedPassword.newBuilder().setSalt(salt).setHash(salt).build();
-      Asker root = Asker.newBuilder().setUser("root").setAuthRevision(100).build();
+      Principal root = Principal.newBuilder().setUser("root").setAuthRevision(100).build();
       AddUser user = AddUser.newBuilder().setName("dora").setPassword(password).build();
       IssueToken issue = IssueToken.newBuilder().setUser("dora").setSalt(salt).build();
       for (Command.Builder command :

@@ -26,13 +26,13 @@ import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.state.backup.BackupRuns;
@@ -176,7 +176,7 @@ final class BackupRestoreTest {
             .setGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root")));
     fresh.accept(Command.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
 
-    Asker root = Asker.newBuilder().setUser("root").build();
+    Principal root = Principal.newBuilder().setUser("root").build();
     RestoreJob job = accept(fresh, begin.toBuilder().setAskedBy(root).build());
     backup
         .steps(job, fresh.millis, id -> id)

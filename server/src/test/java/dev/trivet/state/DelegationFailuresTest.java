@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.extents.Sweeper;
+import dev.trivet.extents.ExtentGarbageCollector;
 import dev.trivet.journal.AppliedJournals;
 import dev.trivet.journal.JournalHolder;
 import dev.trivet.journal.OfflineReplay;
@@ -24,8 +24,8 @@ import dev.trivet.journal.SegmentFiles;
 import dev.trivet.proto.journal.JournalAppend;
 import dev.trivet.proto.journal.JournalOperations;
 import dev.trivet.proto.journal.JournalRecord;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
@@ -76,7 +76,8 @@ final class DelegationFailuresTest {
         .forEach(text -> volume.accept(command(text)));
     volume.pass(10);
     volume.accept(command("auth_enable {}"));
-    Asker reader = Asker.newBuilder().setUser("reader").setAuthRevision(Long.MAX_VALUE).build();
+    Principal reader =
+        Principal.newBuilder().setUser("reader").setAuthRevision(Long.MAX_VALUE).build();
     assertThat(volume.accept(opening(3, true).setAskedBy(reader)).getSession().getIsReadOnly())
         .isTrue();
 
@@ -191,16 +192,16 @@ final class DelegationFailuresTest {
   @Test
   void theSweeperKeepsUploadsForTheOldestOfAVolumesJournals() {
     JournalRecord older = openJournal(B);
-    long limit = volume.query(Sweeper::uploadsExpiredBefore);
+    long limit = volume.query(ExtentGarbageCollector::uploadsExpiredBefore);
     volume.pass(2, A, B);
     openJournal(A);
     volume.pass(2, A, B);
-    assertThat(volume.query(Sweeper::uploadsExpiredBefore)).isEqualTo(limit);
+    assertThat(volume.query(ExtentGarbageCollector::uploadsExpiredBefore)).isEqualTo(limit);
 
     volume.accept(command("journal { seal_all {} }"));
     replayAndClose(older, giveBack(0, 1));
 
-    assertThat(volume.query(Sweeper::uploadsExpiredBefore)).isEqualTo(limit + 2000);
+    assertThat(volume.query(ExtentGarbageCollector::uploadsExpiredBefore)).isEqualTo(limit + 2000);
   }
 
   @Test

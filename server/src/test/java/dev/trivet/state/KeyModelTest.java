@@ -173,7 +173,7 @@ final class KeyModelTest {
       RangeRequest request = maker.range(Math.max(1, model.compacted), model.revision());
       String user = authMaker.anybody();
       ErrorCode refusal =
-          auth.judgeRead(ProgramWatches.asker(user), request.getKey(), request.getRangeEnd());
+          auth.judgeRead(ProgramWatches.principal(user), request.getKey(), request.getRangeEnd());
       assertThat(refusalOf(view, user, request)).as("%s: %s", at, request).isEqualTo(refusal);
       if (refusal == null) {
         KeyAgreement.compareRange(view, model, request, at);

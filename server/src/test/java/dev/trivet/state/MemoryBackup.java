@@ -16,10 +16,10 @@ import dev.trivet.proto.backup.RestorePlan;
 import dev.trivet.proto.backup.RestoreStep;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.Section;
-import dev.trivet.proto.repository.ChangeMark;
-import dev.trivet.proto.repository.RangeStep;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.repository.ChangeMark;
+import dev.trivet.proto.repository.RangeStep;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
@@ -28,7 +28,7 @@ import dev.trivet.state.backup.RestoredIds;
 import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.backup.content.BackupExport;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.ChangeTracker;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
@@ -121,7 +121,7 @@ public final class MemoryBackup {
   private static SnapshotRow withoutPlace(String table, SnapshotRow row) {
     byte[] key = ByteString.copyFrom(new byte[Long.BYTES]).concat(row.getKey()).toByteArray();
     if (!BackupScope.VOLUME.has(table)
-        || !SavedRows.isSlice(BackupScope.VOLUME.table(table), key)) {
+        || !CopyOnWriteRows.isSlice(BackupScope.VOLUME.table(table), key)) {
       return row;
     }
     Slice slice = RestoredIds.parse(Slice.parser(), row.getValue());

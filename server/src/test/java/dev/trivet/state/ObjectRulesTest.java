@@ -32,11 +32,11 @@ import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.DeleteBucket;
 import dev.trivet.proto.log.DeleteObject;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.SetBucketOwner;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
@@ -378,8 +378,9 @@ final class ObjectRulesTest {
   }
 
   private String errorAs(String user, ObjectCommand.Builder command) {
-    Asker.Builder asker = Asker.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE);
+    Principal.Builder principal =
+        Principal.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE);
     return ObjectMachine.error(
-        machine.apply(Command.newBuilder().setObject(command).setAskedBy(asker)));
+        machine.apply(Command.newBuilder().setObject(command).setAskedBy(principal)));
   }
 }

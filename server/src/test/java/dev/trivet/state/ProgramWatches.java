@@ -13,7 +13,7 @@ import dev.trivet.proto.etcd.WatchCreateRequest.FilterType;
 import dev.trivet.proto.etcd.WatchProgressRequest;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
-import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.watch.SimulatedHub;
 import dev.trivet.watch.StoreEvents;
 import java.util.ArrayList;
@@ -60,8 +60,8 @@ final class ProgramWatches {
     USERS.forEach(user -> lines.put(user, newLine.apply(user)));
   }
 
-  static Asker asker(String user) {
-    return Asker.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE).build();
+  static Principal principal(String user) {
+    return Principal.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE).build();
   }
 
   /** The hub hears of an entry. */
@@ -218,7 +218,7 @@ final class ProgramWatches {
 
     private @Nullable ErrorCode judge(String caller, WatchCreateRequest request) {
       ByteString from = request.getKey().isEmpty() ? ZERO : request.getKey();
-      return auth.judgeRead(asker(caller), from, request.getRangeEnd());
+      return auth.judgeRead(principal(caller), from, request.getRangeEnd());
     }
 
     private WatchCreateRequest request(long revision) {

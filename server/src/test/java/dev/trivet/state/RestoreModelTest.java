@@ -7,11 +7,11 @@ import com.google.protobuf.ByteString;
 import dev.trivet.proto.etcd.LeaseGrantRequest;
 import dev.trivet.proto.etcd.LeaseTimeToLiveResponse;
 import dev.trivet.proto.etcd.RangeRequest;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.ExpireLeases;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.OverdueLease;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.TakeLeadership;
 import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.proto.snapshot.SnapshotPart;
@@ -232,7 +232,7 @@ final class RestoreModelTest {
 
   private static Command asRoot(Command command) {
     return command.toBuilder()
-        .setAskedBy(Asker.newBuilder().setUser("root").setAuthRevision(Long.MAX_VALUE))
+        .setAskedBy(Principal.newBuilder().setUser("root").setAuthRevision(Long.MAX_VALUE))
         .build();
   }
 

@@ -3,9 +3,9 @@ package dev.trivet.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.services.SurvivalCheck;
+import dev.trivet.proto.log.Command;
 import dev.trivet.proto.services.ServerReport;
 import dev.trivet.proto.services.ServicesCheck;
-import dev.trivet.proto.log.Command;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Table;
 import java.nio.file.Path;

@@ -6,7 +6,6 @@ import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthRoleAddRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -16,6 +15,7 @@ import dev.trivet.proto.log.LeaseTerms;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RenewSession;
 import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.TakeLeadership;
@@ -492,7 +492,7 @@ final class SessionLeaseTest {
             .apply(
                 position,
                 millis,
-                List.of(command.setAskedBy(Asker.newBuilder().setUser(user)).build()))
+                List.of(command.setAskedBy(Principal.newBuilder().setUser(user)).build()))
             .outcomes()
             .getFirst();
     return outcome.getRefusal().getCode();

@@ -10,7 +10,6 @@ import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.log.AddUser;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -19,6 +18,7 @@ import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RoleStoragePermission;
 import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.TakeLeadership;
@@ -425,7 +425,7 @@ final class SnapshotCommandsTest {
   }
 
   private Outcome apply(Command.Builder command) {
-    command.setAskedBy(Asker.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE));
+    command.setAskedBy(Principal.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE));
     return machine
         .apply(new LogPosition(1, ++index), now.toEpochMilli(), List.of(command.build()))
         .outcomes()

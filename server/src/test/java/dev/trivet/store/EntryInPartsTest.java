@@ -85,11 +85,11 @@ final class EntryInPartsTest {
     }
 
     try (Store store = open()) {
-      assertThat(store.isWhole()).isFalse();
+      assertThat(store.isConsistent()).isFalse();
 
       store.clear();
 
-      assertThat(store.isWhole()).isTrue();
+      assertThat(store.isConsistent()).isTrue();
       assertThat(store.applied()).isEqualTo(LogPosition.NONE);
       assertThat(store.stateHash()).isZero();
       assertThat(versions(store)).isEmpty();
@@ -144,7 +144,7 @@ final class EntryInPartsTest {
     }
 
     try (Store store = open()) {
-      assertThat(store.isWhole()).isTrue();
+      assertThat(store.isConsistent()).isTrue();
       assertThat(versions(store)).containsOnly(1);
     }
   }

@@ -69,7 +69,7 @@ final class ReplacementTest {
                       new EachFailure(Files.createDirectory(second))
                           .of(
                               (real, failingAgain, _) -> {
-                                Folders.linkTree(first, real);
+                                Directories.linkTree(first, real);
                                 var _ =
                                     isDone(
                                         () ->

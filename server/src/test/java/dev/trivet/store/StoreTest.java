@@ -232,9 +232,9 @@ final class StoreTest {
     }
 
     // A crash between the two renames.
-    Folders.deleteTree(directory);
-    Folders.linkTree(folder.resolve("old"), outgoing);
-    Folders.linkTree(folder.resolve("old"), incoming);
+    Directories.deleteTree(directory);
+    Directories.linkTree(folder.resolve("old"), outgoing);
+    Directories.linkTree(folder.resolve("old"), incoming);
     assertThat(Store.exists(directory)).isTrue();
     try (Store target = open("target")) {
       assertThat(rows(target)).isEqualTo(List.of("mine=x"));

@@ -6,8 +6,8 @@ import dev.trivet.bench.Timing;
 import dev.trivet.chaos.control.Descendants;
 import dev.trivet.chaos.control.ProgramFailures;
 import dev.trivet.chaos.environment.Clusters;
+import dev.trivet.chaos.environment.DirectNodes;
 import dev.trivet.chaos.environment.LocalNode;
-import dev.trivet.chaos.environment.Plain;
 import dev.trivet.chaos.environment.Software;
 import dev.trivet.chaos.environment.Waiting;
 import java.io.IOException;
@@ -112,10 +112,11 @@ public final class EtcdComparison implements Callable<Integer> {
       throw new IllegalStateException("there is no etcd to compare with: " + obstacle);
     }
     Comparison comparison = new Comparison();
-    try (Plain etcd = Plain.bare(Software.ETCD, folder.resolve("etcd"), SIZE);
-        Plain ours = Plain.bare(Software.TRIVET, folder.resolve("trivet"), SIZE)) {
-      Map<Software, Plain> both = new EnumMap<>(Map.of(Software.ETCD, etcd, Software.TRIVET, ours));
-      for (Plain nodes : both.values()) {
+    try (DirectNodes etcd = DirectNodes.bare(Software.ETCD, folder.resolve("etcd"), SIZE);
+        DirectNodes ours = DirectNodes.bare(Software.TRIVET, folder.resolve("trivet"), SIZE)) {
+      Map<Software, DirectNodes> both =
+          new EnumMap<>(Map.of(Software.ETCD, etcd, Software.TRIVET, ours));
+      for (DirectNodes nodes : both.values()) {
         start(nodes);
       }
       warm(both.values());
@@ -128,7 +129,7 @@ public final class EtcdComparison implements Callable<Integer> {
     return comparison.errors() == 0 ? 0 : FAILED;
   }
 
-  private static void start(Plain plain) throws IOException, InterruptedException {
+  private static void start(DirectNodes plain) throws IOException, InterruptedException {
     for (LocalNode node : plain.nodes()) {
       node.start();
     }
@@ -137,22 +138,22 @@ public final class EtcdComparison implements Callable<Integer> {
     }
   }
 
-  private void warm(Collection<Plain> both) throws InterruptedException {
+  private void warm(Collection<DirectNodes> both) throws InterruptedException {
     if (warmSeconds == 0) {
       return;
     }
     for (Task task : tasks(loads, WARMING_CLIENTS)) {
-      for (Plain nodes : both) {
+      for (DirectNodes nodes : both) {
         var _ = run(task, nodes, warmSeconds);
       }
     }
   }
 
   /** Each load once on each system. */
-  private void measure(Map<Software, Plain> both, Comparison comparison)
+  private void measure(Map<Software, DirectNodes> both, Comparison comparison)
       throws InterruptedException {
     for (Task task : tasks(loads, clients)) {
-      for (Map.Entry<Software, Plain> one : both.entrySet()) {
+      for (Map.Entry<Software, DirectNodes> one : both.entrySet()) {
         LoadReport report = run(task, one.getValue(), seconds);
         comparison.add(task, one.getKey(), report);
         System.err.printf(
@@ -171,7 +172,7 @@ public final class EtcdComparison implements Callable<Integer> {
     return loads.stream().flatMap(load -> load.tasks(clients)).toList();
   }
 
-  private LoadReport run(Task task, Plain plain, int counted) throws InterruptedException {
+  private LoadReport run(Task task, DirectNodes plain, int counted) throws InterruptedException {
     List<String> endpoints = plain.nodes().stream().map(LocalNode::endpoint).toList();
     if (isLeaderOnly) {
       // Leaders may have changed since the last run.

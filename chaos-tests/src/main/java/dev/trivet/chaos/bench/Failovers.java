@@ -27,7 +27,7 @@ import java.util.List;
  */
 public final class Failovers {
   private static final Duration READY = Duration.ofSeconds(90);
-  private static final long PATIENCE_MILLIS = 60_000;
+  private static final long TIMEOUT_MILLIS = 60_000;
   private static final long QUIET_MILLIS = 1_500;
   private static final long AROUND_MILLIS = 500;
   private static final long WRITE_PAUSE_MILLIS = 100;
@@ -54,9 +54,9 @@ public final class Failovers {
     }
     int kills = Integer.parseInt(arguments[0]);
     int transfers = Integer.parseInt(arguments[1]);
-    Path folder = Files.createDirectories(Path.of(arguments[2]));
+    Path directory = Files.createDirectories(Path.of(arguments[2]));
     List<String> broken = new ArrayList<>();
-    try (LocalCluster cluster = LocalCluster.at(folder, 3, List.of())) {
+    try (LocalCluster cluster = LocalCluster.at(directory, 3, List.of())) {
       cluster.startAll();
       cluster.awaitReady(READY);
       try (KeyWorkload keys = new KeyWorkload(cluster.endpoints(), WRITE_PAUSE_MILLIS);
@@ -90,7 +90,7 @@ public final class Failovers {
       long killed = System.nanoTime();
       leader.kill();
       probe.mark(killed);
-      stalls.add(probe.firstSuccessMillis(PATIENCE_MILLIS));
+      stalls.add(probe.firstSuccessMillis(TIMEOUT_MILLIS));
       Thread.sleep(QUIET_MILLIS);
       long begun = System.nanoTime();
       cluster.start(leader);
@@ -149,7 +149,7 @@ public final class Failovers {
         probe.mark(begun);
         client.cluster().transferLeader(cluster.nodes().get(next).name());
         calls.add((System.nanoTime() - begun) / 1_000_000);
-        probe.firstSuccessMillis(PATIENCE_MILLIS);
+        probe.firstSuccessMillis(TIMEOUT_MILLIS);
         Thread.sleep(AROUND_MILLIS);
         gaps.add(probe.longestGapMillis());
       }

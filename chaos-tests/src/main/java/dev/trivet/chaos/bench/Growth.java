@@ -14,7 +14,7 @@ import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.workload.ledger.KeyWorkload;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -123,7 +123,7 @@ public final class Growth {
         Probe probe = new Probe(cluster.endpoints())) {
       keys.start();
       victim.kill();
-      Folders.deleteTree(victim.folder());
+      Directories.deleteTree(victim.folder());
       probe.mark(System.nanoTime());
       long begun = System.nanoTime();
       cluster.start(victim);

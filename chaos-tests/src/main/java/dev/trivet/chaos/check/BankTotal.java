@@ -2,8 +2,8 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.bank.BankAnswer;
 import dev.trivet.chaos.history.bank.BankCall;
+import dev.trivet.chaos.history.bank.BankResponse;
 import java.util.List;
 import java.util.Map;
 
@@ -19,12 +19,12 @@ public final class BankTotal {
    *
    * @param total of all accounts, from the beginning
    */
-  public static Judgement check(List<Operation<BankCall, BankAnswer>> operations, long total) {
+  public static Judgement check(List<Operation<BankCall, BankResponse>> operations, long total) {
     Findings findings = new Findings("bank");
     int reads = 0;
-    for (Operation<BankCall, BankAnswer> operation : operations) {
-      if (operation.result() instanceof Result.Answered<BankAnswer>(BankAnswer answer)
-          && answer instanceof BankAnswer.Balances(Map<String, Long> balances)) {
+    for (Operation<BankCall, BankResponse> operation : operations) {
+      if (operation.result() instanceof Result.Answered<BankResponse>(BankResponse response)
+          && response instanceof BankResponse.Balances(Map<String, Long> balances)) {
         reads++;
         long sum = balances.values().stream().mapToLong(Long::longValue).sum();
         if (sum != total) {

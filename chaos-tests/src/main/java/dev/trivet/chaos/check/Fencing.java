@@ -2,8 +2,8 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.lock.LockAnswer;
 import dev.trivet.chaos.history.lock.LockCall;
+import dev.trivet.chaos.history.lock.LockResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,21 +24,21 @@ public final class Fencing {
 
   /** Something that shows that a token was valid at a time within the operation. */
   private record Proof(
-      long token, boolean isWrite, long revision, Operation<LockCall, LockAnswer> operation) {}
+      long token, boolean isWrite, long revision, Operation<LockCall, LockResponse> operation) {}
 
   private Fencing() {}
 
   /** Checks all locks of a history. */
-  public static Judgement check(List<Operation<LockCall, LockAnswer>> operations) {
+  public static Judgement check(List<Operation<LockCall, LockResponse>> operations) {
     Findings findings = new Findings("fencing");
     Map<String, List<Proof>> byLock = new TreeMap<>();
-    for (Operation<LockCall, LockAnswer> operation : operations) {
-      if (operation.result() instanceof Result.Answered<LockAnswer>(LockAnswer answer)) {
+    for (Operation<LockCall, LockResponse> operation : operations) {
+      if (operation.result() instanceof Result.Answered<LockResponse>(LockResponse response)) {
         List<Proof> proofs =
             byLock.computeIfAbsent(operation.call().lock(), _ -> new ArrayList<>());
-        if (answer instanceof LockAnswer.Held(long token)) {
+        if (response instanceof LockResponse.Held(long token)) {
           proofs.add(new Proof(token, false, 0, operation));
-        } else if (answer instanceof LockAnswer.Written(long revision)
+        } else if (response instanceof LockResponse.Written(long revision)
             && operation.call() instanceof LockCall.GuardedWrite(String _, long token)) {
           proofs.add(new Proof(token, true, revision, operation));
         }

@@ -22,7 +22,7 @@ public record Judgement(String checker, Outcome outcome, List<Finding> findings,
   }
 
   /** Whether the guarantee was shown to hold. */
-  public boolean isKept() {
+  public boolean passed() {
     return outcome == Outcome.KEPT;
   }
 }

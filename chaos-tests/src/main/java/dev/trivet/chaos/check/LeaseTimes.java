@@ -2,8 +2,8 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.lease.LeaseAnswer;
 import dev.trivet.chaos.history.lease.LeaseCall;
+import dev.trivet.chaos.history.lease.LeaseResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class LeaseTimes {
    *     client gave up; one that the system makes even later has to fit into the allowance too
    */
   public static Judgement check(
-      List<Operation<LeaseCall, LeaseAnswer>> operations, long faultsEndNanos, Duration allowance) {
+      List<Operation<LeaseCall, LeaseResult>> operations, long faultsEndNanos, Duration allowance) {
     Findings findings = new Findings("times of leases");
     List<OneLease> leases = leases(operations, faultsEndNanos, allowance, findings);
     leases.forEach(OneLease::check);
@@ -47,7 +47,7 @@ public final class LeaseTimes {
    * the operations; the parameters are those of {@link #check}.
    */
   public static long allOverNanos(
-      List<Operation<LeaseCall, LeaseAnswer>> operations, long faultsEndNanos, Duration allowance) {
+      List<Operation<LeaseCall, LeaseResult>> operations, long faultsEndNanos, Duration allowance) {
     return leases(operations, faultsEndNanos, allowance, new Findings("")).stream()
         .mapToLong(OneLease::latestNanos)
         .max()
@@ -55,13 +55,13 @@ public final class LeaseTimes {
   }
 
   private static List<OneLease> leases(
-      List<Operation<LeaseCall, LeaseAnswer>> operations,
+      List<Operation<LeaseCall, LeaseResult>> operations,
       long faultsEndNanos,
       Duration allowance,
       Findings findings) {
-    Map<Long, List<Operation<LeaseCall, LeaseAnswer>>> byLease = new TreeMap<>();
-    for (Operation<LeaseCall, LeaseAnswer> operation : operations) {
-      if (!(operation.result() instanceof Result.Refused<LeaseAnswer>)) {
+    Map<Long, List<Operation<LeaseCall, LeaseResult>>> byLease = new TreeMap<>();
+    for (Operation<LeaseCall, LeaseResult> operation : operations) {
+      if (!(operation.result() instanceof Result.Refused<LeaseResult>)) {
         byLease.computeIfAbsent(operation.call().lease(), _ -> new ArrayList<>()).add(operation);
       }
     }
@@ -72,53 +72,53 @@ public final class LeaseTimes {
 
   /** The calls about one lease. */
   private record OneLease(
-      List<Operation<LeaseCall, LeaseAnswer>> calls,
+      List<Operation<LeaseCall, LeaseResult>> calls,
       long faultsEndNanos,
       Duration allowance,
       Findings findings) {
 
     void check() {
-      for (Operation<LeaseCall, LeaseAnswer> call : calls) {
-        if (call.result() instanceof Result.Answered<LeaseAnswer>(LeaseAnswer answer)) {
+      for (Operation<LeaseCall, LeaseResult> call : calls) {
+        if (call.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)) {
           switch (answer) {
-            case LeaseAnswer.Gone _ -> checkGone(call);
-            case LeaseAnswer.There _ -> checkThere(call);
-            case LeaseAnswer.Ended _ -> checkEnded(call);
-            case LeaseAnswer.Alive _, LeaseAnswer.Attached _ -> {}
+            case LeaseResult.Gone _ -> checkGone(call);
+            case LeaseResult.There _ -> checkThere(call);
+            case LeaseResult.Ended _ -> checkEnded(call);
+            case LeaseResult.Alive _, LeaseResult.Attached _ -> {}
           }
         }
       }
     }
 
-    private void checkGone(Operation<LeaseCall, LeaseAnswer> look) {
+    private void checkGone(Operation<LeaseCall, LeaseResult> look) {
       if (call(look) instanceof LeaseCall.Look(long _, String key)
           && calls.stream()
               .anyMatch(
                   other ->
                       call(other) instanceof LeaseCall.Attach(long _, String attached)
                           && attached.equals(key)
-                          && answer(other, LeaseAnswer.Attached.class)
+                          && answer(other, LeaseResult.Attached.class)
                           && other.endNanos() < look.beginNanos())) {
         checkNotEarly(look, "'" + key + "' is gone");
       }
     }
 
-    private void checkEnded(Operation<LeaseCall, LeaseAnswer> call) {
+    private void checkEnded(Operation<LeaseCall, LeaseResult> call) {
       if (!(call(call) instanceof LeaseCall.Revoke)) {
         checkNotEarly(call, "the lease is not there");
       }
     }
 
-    private void checkNotEarly(Operation<LeaseCall, LeaseAnswer> call, String what) {
-      for (Operation<LeaseCall, LeaseAnswer> other : calls) {
+    private void checkNotEarly(Operation<LeaseCall, LeaseResult> call, String what) {
+      for (Operation<LeaseCall, LeaseResult> other : calls) {
         // A revoke without a response may still have taken effect.
         if (call(other) instanceof LeaseCall.Revoke && other.beginNanos() <= call.endNanos()) {
           return;
         }
       }
-      for (Operation<LeaseCall, LeaseAnswer> other : calls) {
-        if (other.result() instanceof Result.Answered<LeaseAnswer>(LeaseAnswer answer)
-            && answer instanceof LeaseAnswer.Alive(Duration ttl)
+      for (Operation<LeaseCall, LeaseResult> other : calls) {
+        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
+            && answer instanceof LeaseResult.Alive(Duration ttl)
             && (call(other) instanceof LeaseCall.Renew || other.endNanos() < call.beginNanos())
             && call.endNanos() < other.beginNanos() + ttl.toNanos()) {
           findings.add(
@@ -132,7 +132,7 @@ public final class LeaseTimes {
       }
     }
 
-    private void checkThere(Operation<LeaseCall, LeaseAnswer> look) {
+    private void checkThere(Operation<LeaseCall, LeaseResult> look) {
       long latest = latestNanos();
       if (look.beginNanos() > latest) {
         findings.add(
@@ -141,14 +141,14 @@ public final class LeaseTimes {
                 .formatted(Duration.ofNanos(look.beginNanos() - latest).plus(allowance)),
             look);
       }
-      for (Operation<LeaseCall, LeaseAnswer> other : calls) {
+      for (Operation<LeaseCall, LeaseResult> other : calls) {
         if (other.endNanos() >= look.beginNanos()) {
           continue;
         }
-        if (call(other) instanceof LeaseCall.Revoke && answer(other, LeaseAnswer.Ended.class)) {
+        if (call(other) instanceof LeaseCall.Revoke && answer(other, LeaseResult.Ended.class)) {
           findings.add(REVOKED, "the key is there", other, look);
         }
-        if (answer(other, LeaseAnswer.Gone.class)
+        if (answer(other, LeaseResult.Gone.class)
             && call(other).equals(call(look))
             && wasAttachedBefore(other)) {
           findings.add(NOT_AGAIN, "the key was gone, and is there", other, look);
@@ -161,11 +161,11 @@ public final class LeaseTimes {
       return Math.max(faultsEndNanos, lastExpiryNanos()) + allowance.toNanos();
     }
 
-    private boolean wasAttachedBefore(Operation<LeaseCall, LeaseAnswer> look) {
+    private boolean wasAttachedBefore(Operation<LeaseCall, LeaseResult> look) {
       return calls.stream()
           .anyMatch(
               other ->
-                  answer(other, LeaseAnswer.Attached.class)
+                  answer(other, LeaseResult.Attached.class)
                       && other.endNanos() < look.beginNanos());
     }
 
@@ -173,14 +173,14 @@ public final class LeaseTimes {
     private long lastExpiryNanos() {
       Duration longest = Duration.ZERO;
       long lastEnd = Long.MIN_VALUE;
-      for (Operation<LeaseCall, LeaseAnswer> other : calls) {
+      for (Operation<LeaseCall, LeaseResult> other : calls) {
         boolean isRenewal =
             call(other) instanceof LeaseCall.Renew || call(other) instanceof LeaseCall.Grant;
-        if (isRenewal && !answer(other, LeaseAnswer.Ended.class)) {
+        if (isRenewal && !answer(other, LeaseResult.Ended.class)) {
           lastEnd = Math.max(lastEnd, other.endNanos());
         }
-        if (other.result() instanceof Result.Answered<LeaseAnswer>(LeaseAnswer answer)
-            && answer instanceof LeaseAnswer.Alive(Duration ttl)
+        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
+            && answer instanceof LeaseResult.Alive(Duration ttl)
             && ttl.compareTo(longest) > 0) {
           longest = ttl;
         }
@@ -188,13 +188,13 @@ public final class LeaseTimes {
       return lastEnd == Long.MIN_VALUE ? Long.MIN_VALUE : lastEnd + longest.toNanos();
     }
 
-    private static LeaseCall call(Operation<LeaseCall, LeaseAnswer> operation) {
+    private static LeaseCall call(Operation<LeaseCall, LeaseResult> operation) {
       return operation.call();
     }
 
     private static boolean answer(
-        Operation<LeaseCall, LeaseAnswer> operation, Class<? extends LeaseAnswer> kind) {
-      return operation.result() instanceof Result.Answered<LeaseAnswer>(LeaseAnswer answer)
+        Operation<LeaseCall, LeaseResult> operation, Class<? extends LeaseResult> kind) {
+      return operation.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
           && kind.isInstance(answer);
     }
   }

@@ -56,7 +56,7 @@ public final class Linearizability {
         });
     Judgement judged =
         findings.judgement("%d calls of %d keys".formatted(operations.size(), objects.size()));
-    return undecided.isEmpty() || !judged.isKept()
+    return undecided.isEmpty() || !judged.passed()
         ? judged
         : new Judgement(
             judged.checker(), Outcome.UNDECIDED, List.of(), String.join("; ", undecided));

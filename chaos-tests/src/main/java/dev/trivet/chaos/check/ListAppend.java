@@ -2,7 +2,7 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.list.Transaction;
-import dev.trivet.chaos.history.list.TransactionAnswer;
+import dev.trivet.chaos.history.list.TransactionResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +24,7 @@ public final class ListAppend {
   private ListAppend() {}
 
   /** Checks a history. */
-  public static Judgement check(List<Operation<Transaction, TransactionAnswer>> operations) {
+  public static Judgement check(List<Operation<Transaction, TransactionResponse>> operations) {
     Findings findings = new Findings("transactions");
     List<ListWork> all = new ArrayList<>();
     operations.stream()

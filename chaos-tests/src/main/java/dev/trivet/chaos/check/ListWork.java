@@ -4,7 +4,7 @@ import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
 import dev.trivet.chaos.history.list.Step;
 import dev.trivet.chaos.history.list.Transaction;
-import dev.trivet.chaos.history.list.TransactionAnswer;
+import dev.trivet.chaos.history.list.TransactionResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -24,18 +24,18 @@ import java.util.TreeMap;
  */
 record ListWork(
     int number,
-    Operation<Transaction, TransactionAnswer> operation,
+    Operation<Transaction, TransactionResponse> operation,
     Map<String, List<Long>> appends,
     Map<String, List<Long>> found,
     List<String> problems) {
 
-  static ListWork of(int number, Operation<Transaction, TransactionAnswer> operation) {
+  static ListWork of(int number, Operation<Transaction, TransactionResponse> operation) {
     Map<String, List<Long>> appends = new TreeMap<>();
     Map<String, List<Long>> found = new TreeMap<>();
     List<String> problems = new ArrayList<>();
     Iterator<List<Long>> reads =
-        operation.result() instanceof Result.Answered<TransactionAnswer>(var answer)
-            ? answer.reads().iterator()
+        operation.result() instanceof Result.Answered<TransactionResponse>(var response)
+            ? response.reads().iterator()
             : Collections.emptyIterator();
     for (Step step : operation.call().steps()) {
       switch (step) {
@@ -62,10 +62,10 @@ record ListWork(
   }
 
   boolean isAnswered() {
-    return operation.result() instanceof Result.Answered<TransactionAnswer>;
+    return operation.result() instanceof Result.Answered<TransactionResponse>;
   }
 
   boolean isRefused() {
-    return operation.result() instanceof Result.Refused<TransactionAnswer>;
+    return operation.result() instanceof Result.Refused<TransactionResponse>;
   }
 }

@@ -23,7 +23,7 @@ public interface Model<S, C, R> {
    *
    * @param state before the call
    */
-  Optional<S> answered(S state, C call, R answer);
+  Optional<S> answered(S state, C call, R response);
 
   /**
    * The state after a call whose result is unknown.

@@ -2,8 +2,8 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.Set;
 
 /** Models a key of the store, which is absent or has a value. Ignores revisions. */
 public final class RegisterModel
-    implements Model<RegisterModel.State, RegisterCall, RegisterAnswer> {
+    implements Model<RegisterModel.State, RegisterCall, RegisterResponse> {
   /** What a key can be. */
   public sealed interface State {
     /** Not there. */
@@ -45,20 +45,20 @@ public final class RegisterModel
   }
 
   @Override
-  public Optional<State> answered(State state, RegisterCall call, RegisterAnswer answer) {
-    return switch (answer) {
-      case RegisterAnswer.Value(String value, long _, long _) ->
+  public Optional<State> answered(State state, RegisterCall call, RegisterResponse response) {
+    return switch (response) {
+      case RegisterResponse.Value(String value, long _, long _) ->
           possible(state, call instanceof RegisterCall.Get && has(state, value));
-      case RegisterAnswer.Absent _ ->
+      case RegisterResponse.Absent _ ->
           possible(state, call instanceof RegisterCall.Get && state.equals(ABSENT));
       // An S3 delete does not report whether the object existed.
-      case RegisterAnswer.Done _ ->
+      case RegisterResponse.Done _ ->
           possible(
               unanswered(state, call),
               call instanceof RegisterCall.Put || call instanceof RegisterCall.Delete);
-      case RegisterAnswer.Swapped(boolean swapped, long _) ->
+      case RegisterResponse.Swapped(boolean swapped, long _) ->
           possible(unanswered(state, call), swapped == swaps(state, call));
-      case RegisterAnswer.Deleted(boolean wasThere, long _) ->
+      case RegisterResponse.Deleted(boolean wasThere, long _) ->
           possible(ABSENT, call instanceof RegisterCall.Delete && wasThere != state.equals(ABSENT));
     };
   }
@@ -77,22 +77,22 @@ public final class RegisterModel
   }
 
   @Override
-  public List<Operation<RegisterCall, RegisterAnswer>> simplified(
-      List<Operation<RegisterCall, RegisterAnswer>> operations) {
+  public List<Operation<RegisterCall, RegisterResponse>> simplified(
+      List<Operation<RegisterCall, RegisterResponse>> operations) {
     Set<String> seen = new HashSet<>();
-    for (Operation<RegisterCall, RegisterAnswer> operation : operations) {
+    for (Operation<RegisterCall, RegisterResponse> operation : operations) {
       if (operation.call() instanceof RegisterCall.CompareAndSet(_, String expected, _)) {
         seen.add(expected);
       }
-      if (operation.result() instanceof Result.Answered<RegisterAnswer>(RegisterAnswer answer)
-          && answer instanceof RegisterAnswer.Value(String value, _, _)) {
+      if (operation.result() instanceof Result.Answered<RegisterResponse>(RegisterResponse response)
+          && response instanceof RegisterResponse.Value(String value, _, _)) {
         seen.add(value);
       }
     }
     return operations.stream()
         .map(
             operation ->
-                operation.result() instanceof Result.Unknown<RegisterAnswer>
+                operation.result() instanceof Result.Unknown<RegisterResponse>
                     ? withCall(operation, withoutUnseen(operation.call(), seen))
                     : operation)
         .toList();
@@ -113,8 +113,8 @@ public final class RegisterModel
     };
   }
 
-  private static Operation<RegisterCall, RegisterAnswer> withCall(
-      Operation<RegisterCall, RegisterAnswer> operation, RegisterCall call) {
+  private static Operation<RegisterCall, RegisterResponse> withCall(
+      Operation<RegisterCall, RegisterResponse> operation, RegisterCall call) {
     return new Operation<>(
         operation.client(),
         operation.endpoint(),

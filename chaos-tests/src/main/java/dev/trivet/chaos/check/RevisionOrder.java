@@ -4,9 +4,9 @@ import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
 import dev.trivet.chaos.history.list.Step;
 import dev.trivet.chaos.history.list.Transaction;
-import dev.trivet.chaos.history.list.TransactionAnswer;
-import dev.trivet.chaos.history.register.RegisterAnswer;
+import dev.trivet.chaos.history.list.TransactionResponse;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -57,11 +57,12 @@ public final class RevisionOrder {
   private RevisionOrder() {}
 
   /** The responses of a history of keys. */
-  public static List<Told> ofRegisters(List<Operation<RegisterCall, RegisterAnswer>> operations) {
+  public static List<Told> ofRegisters(List<Operation<RegisterCall, RegisterResponse>> operations) {
     List<Told> all = new ArrayList<>();
-    for (Operation<RegisterCall, RegisterAnswer> operation : operations) {
-      if (operation.result() instanceof Result.Answered<RegisterAnswer>(RegisterAnswer answer)) {
-        all.add(ofRegister(operation, answer));
+    for (Operation<RegisterCall, RegisterResponse> operation : operations) {
+      if (operation.result()
+          instanceof Result.Answered<RegisterResponse>(RegisterResponse response)) {
+        all.add(ofRegister(operation, response));
       }
     }
     return all;
@@ -69,30 +70,30 @@ public final class RevisionOrder {
 
   /** The responses of a history of transactions. */
   public static List<Told> ofTransactions(
-      List<Operation<Transaction, TransactionAnswer>> operations) {
+      List<Operation<Transaction, TransactionResponse>> operations) {
     List<Told> all = new ArrayList<>();
-    for (Operation<Transaction, TransactionAnswer> operation : operations) {
-      if (operation.result() instanceof Result.Answered<TransactionAnswer>(var answer)) {
+    for (Operation<Transaction, TransactionResponse> operation : operations) {
+      if (operation.result() instanceof Result.Answered<TransactionResponse>(var response)) {
         boolean isChange =
             operation.call().steps().stream().anyMatch(Step.Append.class::isInstance);
-        all.add(new Told(operation, answer.revision(), isChange, List.of()));
+        all.add(new Told(operation, response.revision(), isChange, List.of()));
       }
     }
     return all;
   }
 
-  private static Told ofRegister(Operation<?, ?> operation, RegisterAnswer answer) {
+  private static Told ofRegister(Operation<?, ?> operation, RegisterResponse response) {
     RegisterCall call = (RegisterCall) operation.call();
-    long revision = answer.revision();
-    return switch (answer) {
-      case RegisterAnswer.Value(String value, long modRevision, long _) ->
+    long revision = response.revision();
+    return switch (response) {
+      case RegisterResponse.Value(String value, long modRevision, long _) ->
           new Told(
               operation, revision, false, List.of(new Reading(call.key(), modRevision, value)));
-      case RegisterAnswer.Absent _ -> new Told(operation, revision, false, List.of());
-      case RegisterAnswer.Deleted(boolean wasThere, long _) ->
+      case RegisterResponse.Absent _ -> new Told(operation, revision, false, List.of());
+      case RegisterResponse.Deleted(boolean wasThere, long _) ->
           new Told(operation, revision, wasThere, List.of());
-      case RegisterAnswer.Done _ -> new Told(operation, revision, true, put(call, revision));
-      case RegisterAnswer.Swapped(boolean swapped, long _) ->
+      case RegisterResponse.Done _ -> new Told(operation, revision, true, put(call, revision));
+      case RegisterResponse.Swapped(boolean swapped, long _) ->
           new Told(operation, revision, swapped, swapped ? put(call, revision) : List.of());
     };
   }
@@ -109,9 +110,9 @@ public final class RevisionOrder {
   }
 
   /** Checks all responses of one store, from any workloads. */
-  public static Judgement check(List<Told> answers) {
+  public static Judgement check(List<Told> responses) {
     Findings findings = new Findings("order of revisions");
-    List<Told> told = answers.stream().filter(answer -> answer.revision() != 0).toList();
+    List<Told> told = responses.stream().filter(response -> response.revision() != 0).toList();
     checkRealTime(told, findings);
     checkUnique(told, findings);
     checkReadings(told, findings);
@@ -122,45 +123,45 @@ public final class RevisionOrder {
     List<Told> byEnd = sorted(told, Operation::endNanos);
     int ended = 0;
     Told highest = null;
-    for (Told answer : sorted(told, Operation::beginNanos)) {
-      while (byEnd.get(ended).operation().endNanos() < answer.operation().beginNanos()) {
+    for (Told response : sorted(told, Operation::beginNanos)) {
+      while (byEnd.get(ended).operation().endNanos() < response.operation().beginNanos()) {
         Told earlier = byEnd.get(ended++);
         if (highest == null || earlier.revision() > highest.revision()) {
           highest = earlier;
         }
       }
-      if (highest != null && isBehind(answer, highest.revision())) {
+      if (highest != null && isBehind(response, highest.revision())) {
         findings.add(
             MONOTONIC,
             "%s has revision %d, but before it began, revision %d was told in %s"
                 .formatted(
-                    Words.of(answer.operation()),
-                    answer.revision(),
+                    Words.of(response.operation()),
+                    response.revision(),
                     highest.revision(),
                     Words.of(highest.operation())),
             highest.operation(),
-            answer.operation());
+            response.operation());
       }
     }
   }
 
   /** A change needs a new revision, which no earlier response can have reported. */
-  private static boolean isBehind(Told answer, long revision) {
-    return answer.isChange() ? answer.revision() <= revision : answer.revision() < revision;
+  private static boolean isBehind(Told response, long revision) {
+    return response.isChange() ? response.revision() <= revision : response.revision() < revision;
   }
 
   private static void checkUnique(List<Told> told, Findings findings) {
     Map<Long, Operation<?, ?>> changes = new HashMap<>();
-    for (Told answer : told) {
-      if (answer.isChange()) {
-        Operation<?, ?> other = changes.putIfAbsent(answer.revision(), answer.operation());
+    for (Told response : told) {
+      if (response.isChange()) {
+        Operation<?, ?> other = changes.putIfAbsent(response.revision(), response.operation());
         if (other != null) {
           findings.add(
               UNIQUE,
               "revision %d was made by %s and by %s"
-                  .formatted(answer.revision(), Words.of(other), Words.of(answer.operation())),
+                  .formatted(response.revision(), Words.of(other), Words.of(response.operation())),
               other,
-              answer.operation());
+              response.operation());
         }
       }
     }
@@ -168,20 +169,20 @@ public final class RevisionOrder {
 
   private static void checkReadings(List<Told> told, Findings findings) {
     Map<Version, Holder> values = new HashMap<>();
-    for (Told answer : told) {
-      for (Reading reading : answer.readings()) {
-        if (reading.modRevision() > answer.revision()) {
+    for (Told response : told) {
+      for (Reading reading : response.readings()) {
+        if (reading.modRevision() > response.revision()) {
           findings.add(
               PAST,
               "%s was read at revision %d, though it was put at %d"
-                  .formatted(reading.key(), answer.revision(), reading.modRevision()),
-              answer.operation());
+                  .formatted(reading.key(), response.revision(), reading.modRevision()),
+              response.operation());
         }
         if (reading.modRevision() != 0) {
           Holder first =
               values.computeIfAbsent(
                   new Version(reading.key(), reading.modRevision()),
-                  _ -> new Holder(reading.value(), answer.operation()));
+                  _ -> new Holder(reading.value(), response.operation()));
           if (!first.value().equals(reading.value())) {
             findings.add(
                 STABLE,
@@ -189,7 +190,7 @@ public final class RevisionOrder {
                     .formatted(
                         reading.key(), first.value(), reading.value(), reading.modRevision()),
                 first.operation(),
-                answer.operation());
+                response.operation());
           }
         }
       }
@@ -198,7 +199,7 @@ public final class RevisionOrder {
 
   private static List<Told> sorted(List<Told> told, ToLongFunction<Operation<?, ?>> time) {
     return told.stream()
-        .sorted(Comparator.comparingLong(answer -> time.applyAsLong(answer.operation())))
+        .sorted(Comparator.comparingLong(response -> time.applyAsLong(response.operation())))
         .toList();
   }
 }

@@ -2,8 +2,8 @@ package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.set.SetAnswer;
 import dev.trivet.chaos.history.set.SetCall;
+import dev.trivet.chaos.history.set.SetResponse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,23 +26,24 @@ public final class SetPresence {
   private SetPresence() {}
 
   /** Checks all reads of a history. */
-  public static Judgement check(List<Operation<SetCall, SetAnswer>> operations) {
+  public static Judgement check(List<Operation<SetCall, SetResponse>> operations) {
     Findings findings = new Findings("presence");
-    Map<String, Operation<SetCall, SetAnswer>> adds = new HashMap<>();
-    List<Operation<SetCall, SetAnswer>> acknowledged = new ArrayList<>();
-    for (Operation<SetCall, SetAnswer> operation : operations) {
+    Map<String, Operation<SetCall, SetResponse>> adds = new HashMap<>();
+    List<Operation<SetCall, SetResponse>> acknowledged = new ArrayList<>();
+    for (Operation<SetCall, SetResponse> operation : operations) {
       if (operation.call() instanceof SetCall.Add(String element)) {
         adds.put(element, operation);
-        if (operation.result() instanceof Result.Answered<SetAnswer>) {
+        if (operation.result() instanceof Result.Answered<SetResponse>) {
           acknowledged.add(operation);
         }
       }
     }
     acknowledged.sort(Comparator.comparingLong(Operation::endNanos));
     int reads = 0;
-    for (Operation<SetCall, SetAnswer> operation : operations) {
-      if (operation.result() instanceof Result.Answered<SetAnswer>(SetAnswer answer)
-          && answer instanceof SetAnswer.Elements(List<String> elements, List<String> rewritten)) {
+    for (Operation<SetCall, SetResponse> operation : operations) {
+      if (operation.result() instanceof Result.Answered<SetResponse>(SetResponse response)
+          && response
+              instanceof SetResponse.Elements(List<String> elements, List<String> rewritten)) {
         reads++;
         checkRewritten(operation, rewritten, adds, findings);
         Set<String> there = checkElements(operation, elements, adds, findings);
@@ -56,12 +57,12 @@ public final class SetPresence {
 
   /** Each element is added by one call. Only the client library may have retried it. */
   private static void checkRewritten(
-      Operation<SetCall, SetAnswer> read,
+      Operation<SetCall, SetResponse> read,
       List<String> rewritten,
-      Map<String, Operation<SetCall, SetAnswer>> adds,
+      Map<String, Operation<SetCall, SetResponse>> adds,
       Findings findings) {
     for (String element : rewritten) {
-      Operation<SetCall, SetAnswer> add = adds.get(element);
+      Operation<SetCall, SetResponse> add = adds.get(element);
       findings.add(
           APPLIED_ONCE,
           "'" + element + "' was written more than once",
@@ -70,18 +71,18 @@ public final class SetPresence {
   }
 
   private static Set<String> checkElements(
-      Operation<SetCall, SetAnswer> read,
+      Operation<SetCall, SetResponse> read,
       List<String> elements,
-      Map<String, Operation<SetCall, SetAnswer>> adds,
+      Map<String, Operation<SetCall, SetResponse>> adds,
       Findings findings) {
     Set<String> there = new HashSet<>();
     for (String element : elements) {
-      Operation<SetCall, SetAnswer> add = adds.get(element);
+      Operation<SetCall, SetResponse> add = adds.get(element);
       if (!there.add(element)) {
         findings.add(ONCE, "'" + element + "' was read twice", read);
       } else if (add == null || add.beginNanos() > read.endNanos()) {
         findings.add(KNOWN, "'" + element + "' was read before anybody added it", read);
-      } else if (add.result() instanceof Result.Refused<SetAnswer>) {
+      } else if (add.result() instanceof Result.Refused<SetResponse>) {
         findings.add(REFUSED, "'" + element + "' is there", add, read);
       }
     }
@@ -89,11 +90,11 @@ public final class SetPresence {
   }
 
   private static void checkLasting(
-      Operation<SetCall, SetAnswer> read,
+      Operation<SetCall, SetResponse> read,
       Set<String> there,
-      List<Operation<SetCall, SetAnswer>> acknowledged,
+      List<Operation<SetCall, SetResponse>> acknowledged,
       Findings findings) {
-    for (Operation<SetCall, SetAnswer> add : acknowledged) {
+    for (Operation<SetCall, SetResponse> add : acknowledged) {
       if (add.endNanos() >= read.beginNanos()) {
         return;
       }

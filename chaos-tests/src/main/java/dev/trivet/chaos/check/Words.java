@@ -10,7 +10,7 @@ final class Words {
   static String of(Operation<?, ?> operation) {
     String result =
         switch (operation.result()) {
-          case Result.Answered<?>(Object answer) -> answer.toString();
+          case Result.Answered<?>(Object response) -> response.toString();
           case Result.Refused<?>(String reason) -> "refused: " + reason;
           case Result.Unknown<?>(String reason) -> "unknown: " + reason;
         };

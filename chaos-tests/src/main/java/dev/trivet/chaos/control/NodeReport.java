@@ -48,11 +48,11 @@ public final class NodeReport {
 
   private static String page(NodeProcess node, String path) throws InterruptedException {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      HttpRequest question =
+      HttpRequest request =
           HttpRequest.newBuilder(URI.create("http://" + node.endpoint() + path))
               .timeout(Duration.ofSeconds(10))
               .build();
-      return http.send(question, HttpResponse.BodyHandlers.ofString()).body();
+      return http.send(request, HttpResponse.BodyHandlers.ofString()).body();
     } catch (IOException e) {
       return path + " does not answer: " + e.getMessage() + "\n";
     }

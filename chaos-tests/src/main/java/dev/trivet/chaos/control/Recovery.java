@@ -45,7 +45,7 @@ public final class Recovery {
     long begin = System.nanoTime();
     long lastRestart = begin - RESTART_NANOS;
     int restarts = 0;
-    Map<Node, String> refusals = new HashMap<>();
+    Map<Node, String> rejections = new HashMap<>();
     while (true) {
       boolean mayStart = System.nanoTime() - lastRestart >= RESTART_NANOS;
       for (Node node : environment.nodes()) {
@@ -54,9 +54,9 @@ public final class Recovery {
           try {
             node.start();
             restarts++;
-            refusals.remove(node);
+            rejections.remove(node);
           } catch (IOException | IllegalStateException e) {
-            refusals.put(node, "; it cannot be started: " + e.getMessage());
+            rejections.put(node, "; it cannot be started: " + e.getMessage());
           }
         }
       }
@@ -70,7 +70,7 @@ public final class Recovery {
                               why ->
                                   "%s (%s%s)"
                                       .formatted(
-                                          node.name(), why, refusals.getOrDefault(node, ""))))
+                                          node.name(), why, rejections.getOrDefault(node, ""))))
               .toList();
       if (behind.isEmpty() && hasWritten()) {
         long millis = (System.nanoTime() - begin) / 1_000_000;

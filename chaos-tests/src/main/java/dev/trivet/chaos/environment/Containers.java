@@ -30,21 +30,21 @@ public final class Containers implements Environment {
   private final Map<Capability, String> lacking = new EnumMap<>(Capability.class);
   private final List<ContainerNode> nodes = new ArrayList<>();
   private final List<String> s3Endpoints = new ArrayList<>();
-  private final Path folder;
+  private final Path directory;
   private final Nodes containers;
 
   /**
    * Starts nothing yet.
    *
-   * @param folder the directory for the nodes' logs
+   * @param directory the directory for the nodes' logs
    * @param image its local name
    */
-  public Containers(Path folder, String image, int size) {
+  public Containers(Path directory, String image, int size) {
     if (!Boolean.parseBoolean(System.getenv(WITHOUT_HELPER))) {
       throw new IllegalStateException(
           WITHOUT_HELPER + "=true is needed: a helper would be fetched from a registry");
     }
-    this.folder = folder;
+    this.directory = directory;
     for (Capability capability : Capability.values()) {
       lacking.put(capability, "an engine only ends, stops and disconnects its containers");
     }
@@ -118,7 +118,7 @@ public final class Containers implements Environment {
 
   private void saveLog(ContainerNode node) throws IOException {
     if (node.isCreated()) {
-      Files.writeString(folder.resolve(node.name() + ".log"), node.logs());
+      Files.writeString(directory.resolve(node.name() + ".log"), node.logs());
     }
   }
 

@@ -22,15 +22,15 @@ public final class Disk {
   private static final long LAST = 64L * PIECE;
 
   private final Path program;
-  private final Path folder;
+  private final Path directory;
 
   /**
    * @param program {@code faults/disk}
-   * @param folder the node's directory
+   * @param directory the node's directory
    */
-  public Disk(Path program, Path folder) {
+  public Disk(Path program, Path directory) {
     this.program = program;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   void make() throws IOException {
@@ -39,26 +39,26 @@ public final class Disk {
 
   /** Creates and mounts it, with a size such as 768M. */
   public void make(String size) throws IOException {
-    var _ = Programs.run(program.toString(), "make", folder.toString(), size);
+    var _ = Programs.run(program.toString(), "make", directory.toString(), size);
   }
 
   public void remove() throws IOException {
-    var _ = Programs.run(program.toString(), "remove", folder.toString());
+    var _ = Programs.run(program.toString(), "remove", directory.toString());
   }
 
   /** Drops what was not synced; every call fails with EIO from then on. */
   public void cut() throws IOException {
-    var _ = Programs.run(program.toString(), "cut", folder.toString());
+    var _ = Programs.run(program.toString(), "cut", directory.toString());
   }
 
   /** Mounts it again, once it is no longer in use. */
   public void back() throws IOException {
-    var _ = Programs.run(program.toString(), "back", folder.toString());
+    var _ = Programs.run(program.toString(), "back", directory.toString());
   }
 
   /** Whether calls fail because the disk was cut. */
   public boolean isGone() {
-    try (var entries = Files.list(folder)) {
+    try (var entries = Files.list(directory)) {
       return entries.count() < 0;
     } catch (IOException | UncheckedIOException _) {
       return true;
@@ -71,7 +71,7 @@ public final class Disk {
    * @return bytes that are left
    */
   public long fill() throws IOException {
-    FileStore store = Files.getFileStore(folder);
+    FileStore store = Files.getFileStore(directory);
     leaveFree(LAST);
     ByteBuffer zeros = ByteBuffer.allocateDirect(PIECE);
     try (FileChannel filler =
@@ -91,7 +91,7 @@ public final class Disk {
 
   /** Fills the disk except for this many bytes. */
   public void leaveFree(long bytes) throws IOException {
-    long excess = Files.getFileStore(folder).getUsableSpace() - bytes;
+    long excess = Files.getFileStore(directory).getUsableSpace() - bytes;
     if (excess > 0) {
       var _ = Programs.run("fallocate", "--length", Long.toString(excess), filler().toString());
     }
@@ -103,6 +103,6 @@ public final class Disk {
   }
 
   private Path filler() {
-    return folder.resolve("filler");
+    return directory.resolve("filler");
   }
 }

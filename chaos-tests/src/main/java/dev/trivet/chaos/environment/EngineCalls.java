@@ -20,16 +20,16 @@ final class EngineCalls {
   }
 
   /** Makes a single attempt. */
-  void ask(Runnable question) throws IOException {
-    var _ = answer(1, done(question));
+  void ask(Runnable request) throws IOException {
+    var _ = answer(1, done(request));
   }
 
   /**
    * Retries if needed. Docker on a busy machine occasionally rejects a call, and the kernel cannot
    * freeze a process at every moment.
    */
-  void insist(Runnable question) throws IOException {
-    var _ = answer(TRIES, done(question));
+  void insist(Runnable request) throws IOException {
+    var _ = answer(TRIES, done(request));
   }
 
   /**
@@ -37,25 +37,25 @@ final class EngineCalls {
    *
    * @throws IllegalStateException if there is none
    */
-  <T> T told(Supplier<T> question) {
+  <T> T told(Supplier<T> request) {
     try {
-      return answer(TRIES, question);
+      return answer(TRIES, request);
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
   }
 
-  private static Supplier<Boolean> done(Runnable question) {
+  private static Supplier<Boolean> done(Runnable request) {
     return () -> {
-      question.run();
+      request.run();
       return true;
     };
   }
 
-  private <T> T answer(int mostTries, Supplier<T> question) throws IOException {
+  private <T> T answer(int mostTries, Supplier<T> request) throws IOException {
     for (int tries = 1; ; tries++) {
       try {
-        return question.get();
+        return request.get();
       } catch (RuntimeException e) {
         if (tries == mostTries) {
           throw new IOException("the engine refuses for " + name + ": " + e.getMessage(), e);

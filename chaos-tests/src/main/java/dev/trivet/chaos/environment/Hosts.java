@@ -27,20 +27,20 @@ public final class Hosts implements Environment {
   private final LocalCluster cluster;
   private final HostNetwork network;
 
-  private Hosts(Software software, Path folder, Path programs, int size, List<String> flags)
+  private Hosts(Software software, Path directory, Path programs, int size, List<String> flags)
       throws IOException {
-    Path names = folder.toAbsolutePath().resolve("hosts");
+    Path names = directory.toAbsolutePath().resolve("hosts");
     network = new HostNetwork(names, size);
     network.writeNames();
     lacking.putAll(software.lacking());
     String shimless = lacking.getOrDefault(Capability.SHIM, Programs.missing("gcc"));
-    Path library = shimless.isEmpty() ? Shim.compile(folder) : folder;
+    Path library = shimless.isEmpty() ? Shim.compile(directory) : directory;
     String diskless = Programs.missing("mkfs.xfs", "xfs_io", "losetup");
     List<NodeProcess> processes = new ArrayList<>();
     List<Shim> shims = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
       String name = "n" + i;
-      Path own = folder.toAbsolutePath().resolve(name);
+      Path own = directory.toAbsolutePath().resolve(name);
       List<String> prefix = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + name));
       if (shimless.isEmpty()) {
         Shim shim = Shim.of(library, own);
@@ -102,9 +102,9 @@ public final class Hosts implements Environment {
    * @param flags JVM flags for the nodes, added after the defaults
    */
   public static Hosts at(
-      Software software, Path folder, Path programs, int size, List<String> flags)
+      Software software, Path directory, Path programs, int size, List<String> flags)
       throws IOException {
-    return new Hosts(software, Files.createDirectories(folder), programs, size, flags);
+    return new Hosts(software, Files.createDirectories(directory), programs, size, flags);
   }
 
   /** Why there can be no hosts on this machine; empty if there can. */

@@ -39,17 +39,17 @@ public final class Loopback implements Environment {
   private final ProxyNetwork network;
   private final int s3Port;
 
-  private Loopback(Software software, Path folder, int size, List<String> flags)
+  private Loopback(Software software, Path directory, int size, List<String> flags)
       throws IOException {
     lacking.putAll(software.lacking());
     String shimless = lacking.getOrDefault(Capability.SHIM, Programs.missing("gcc"));
-    Path library = shimless.isEmpty() ? Shim.compile(folder) : folder;
+    Path library = shimless.isEmpty() ? Shim.compile(directory) : directory;
     int first = firstOfFreePorts();
     s3Port = first + PORTS;
     List<NodeProcess> processes = new ArrayList<>();
     List<Shim> shims = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
-      Path own = folder.toAbsolutePath().resolve("n" + i);
+      Path own = directory.toAbsolutePath().resolve("n" + i);
       List<String> prefix = new ArrayList<>();
       if (shimless.isEmpty()) {
         Shim shim = Shim.of(library, own);
@@ -133,9 +133,9 @@ public final class Loopback implements Environment {
    *
    * @param flags JVM flags for the nodes, added after the defaults
    */
-  public static Loopback at(Software software, Path folder, int size, List<String> flags)
+  public static Loopback at(Software software, Path directory, int size, List<String> flags)
       throws IOException {
-    return new Loopback(software, Files.createDirectories(folder), size, flags);
+    return new Loopback(software, Files.createDirectories(directory), size, flags);
   }
 
   @Override

@@ -14,32 +14,32 @@ import java.util.function.Function;
 
 /** Queries the status of nodes through etcd's API. */
 public final class NodeStatus {
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private NodeStatus() {}
 
   /** The status of the node at an address; empty if it does not respond. */
   public static Optional<StatusResponse> at(String endpoint) {
-    return ask(endpoint, PATIENCE, stub -> stub.status(StatusRequest.getDefaultInstance()));
+    return ask(endpoint, TIMEOUT, stub -> stub.status(StatusRequest.getDefaultInstance()));
   }
 
   /**
    * The hash of the keys that the node at an address has at a revision, 0 for its newest. Empty if
    * it does not respond within the timeout, or does not have that revision.
    */
-  public static Optional<HashKVResponse> hash(String endpoint, long revision, Duration patience) {
-    HashKVRequest question = HashKVRequest.newBuilder().setRevision(revision).build();
-    return ask(endpoint, patience, stub -> stub.hashKV(question));
+  public static Optional<HashKVResponse> hash(String endpoint, long revision, Duration timeout) {
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+    return ask(endpoint, timeout, stub -> stub.hashKV(request));
   }
 
   private static <A> Optional<A> ask(
       String endpoint,
-      Duration patience,
-      Function<MaintenanceGrpc.MaintenanceBlockingStub, A> question) {
+      Duration timeout,
+      Function<MaintenanceGrpc.MaintenanceBlockingStub, A> request) {
     try (TrivetClient client = Clusters.connect(List.of(endpoint))) {
       return Optional.of(
-          question.apply(
-              MaintenanceGrpc.newBlockingStub(client.channel()).withDeadlineAfter(patience)));
+          request.apply(
+              MaintenanceGrpc.newBlockingStub(client.channel()).withDeadlineAfter(timeout)));
     } catch (StatusRuntimeException _) {
       return Optional.empty();
     }

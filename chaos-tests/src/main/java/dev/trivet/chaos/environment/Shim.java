@@ -29,12 +29,12 @@ public final class Shim {
 
   private final Path library;
   private final Path page;
-  private final Path folder;
+  private final Path directory;
 
-  private Shim(Path library, Path page, Path folder) {
+  private Shim(Path library, Path page, Path directory) {
     this.library = library;
     this.page = page;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /** Calls that can be made to fail. */
@@ -91,9 +91,9 @@ public final class Shim {
   public record Counted(long calls, long bitten) {}
 
   /** Compiles the shim once for a run's directory. */
-  public static Path compile(Path folder) throws IOException {
-    Path source = folder.resolve("node-shim.c");
-    Path library = folder.resolve("node-shim.so");
+  public static Path compile(Path directory) throws IOException {
+    Path source = directory.resolve("node-shim.c");
+    Path library = directory.resolve("node-shim.so");
     if (!Files.exists(library)) {
       try (InputStream resource =
           Objects.requireNonNull(Shim.class.getResourceAsStream("/chaos/node-shim.c"))) {
@@ -113,8 +113,8 @@ public final class Shim {
     return library;
   }
 
-  static Shim of(Path library, Path nodeFolder) throws IOException {
-    Path absolute = nodeFolder.toAbsolutePath().normalize();
+  static Shim of(Path library, Path nodeDirectory) throws IOException {
+    Path absolute = nodeDirectory.toAbsolutePath().normalize();
     Shim shim =
         new Shim(library, absolute.resolveSibling(absolute.getFileName() + ".shim"), absolute);
     Files.write(shim.page, new byte[4096]);
@@ -127,7 +127,7 @@ public final class Shim {
         "env",
         "LD_PRELOAD=" + library.toAbsolutePath(),
         "NODE_SHIM=" + page,
-        "NODE_SHIM_FOLDER=" + folder + "/");
+        "NODE_SHIM_FOLDER=" + directory + "/");
   }
 
   /** How far the node's wall clock is ahead of the right time from now on. */

@@ -55,7 +55,7 @@ public enum Software {
     }
   };
 
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final ByteString QUESTION = ByteString.copyFromUtf8("recovery");
 
   /** Why this machine cannot run it; empty if it can. */
@@ -66,7 +66,7 @@ public enum Software {
 
   /** The same, found out by such a read. */
   private static String notReading(String endpoint) {
-    try (TrivetClient client = Clusters.builder(List.of(endpoint)).deadline(PATIENCE).connect()) {
+    try (TrivetClient client = Clusters.builder(List.of(endpoint)).deadline(TIMEOUT).connect()) {
       var _ = client.keys().get(QUESTION);
       return "";
     } catch (TrivetException e) {

@@ -17,18 +17,18 @@ public final class Waiting {
    * Waits for a result.
    *
    * @param what is waited for, for the message
-   * @param question is retried if it throws {@link TrivetException}
+   * @param request is retried if it throws {@link TrivetException}
    * @throws IllegalStateException on a timeout
    */
-  public static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> question)
+  public static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> request)
       throws InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     String failure = "";
     while (System.nanoTime() < end) {
       try {
-        Optional<T> answer = question.get();
-        if (answer.isPresent()) {
-          return answer.get();
+        Optional<T> response = request.get();
+        if (response.isPresent()) {
+          return response.get();
         }
         failure = "";
       } catch (TrivetException e) {
@@ -40,9 +40,9 @@ public final class Waiting {
   }
 
   /** Waits until a condition holds; otherwise as {@link #untilPresent}. */
-  public static void until(String what, Duration limit, BooleanSupplier question)
+  public static void until(String what, Duration limit, BooleanSupplier request)
       throws InterruptedException {
-    untilPresent(what, limit, () -> question.getAsBoolean() ? Optional.of(what) : Optional.empty());
+    untilPresent(what, limit, () -> request.getAsBoolean() ? Optional.of(what) : Optional.empty());
   }
 
   /**
@@ -63,15 +63,14 @@ public final class Waiting {
   }
 
   /** Waits up to a limit, and returns whether the condition became true. */
-  public static boolean comes(Duration limit, BooleanSupplier question)
-      throws InterruptedException {
+  public static boolean comes(Duration limit, BooleanSupplier request) throws InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() < end) {
-      if (question.getAsBoolean()) {
+      if (request.getAsBoolean()) {
         return true;
       }
       Thread.sleep(POLL_MILLIS);
     }
-    return question.getAsBoolean();
+    return request.getAsBoolean();
   }
 }

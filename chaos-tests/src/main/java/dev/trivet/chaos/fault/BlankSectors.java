@@ -47,7 +47,7 @@ final class BlankSectors {
   private record JournalRecord(JournalAppend append, List<Sector> sectors) {}
 
   private record Cast(LocalNode lagging, LocalNode victim, List<LocalNode> rest) {
-    static Cast of(Scene scene) {
+    static Cast of(FaultContext scene) {
       LocalNode lagging = scene.follower().local();
       LocalNode victim = scene.pick(scene.others(lagging)).local();
       List<LocalNode> rest = new ArrayList<>(scene.locals());
@@ -56,7 +56,7 @@ final class BlankSectors {
     }
 
     /** Those that have what the lagging node lacks. */
-    void stopTheOthers(Scene scene) throws IOException, InterruptedException {
+    void stopTheOthers(FaultContext scene) throws IOException, InterruptedException {
       victim.kill();
       for (LocalNode each : rest) {
         scene.willUndo(each::resume);
@@ -87,7 +87,8 @@ final class BlankSectors {
         .onlyWhenNamed();
   }
 
-  private static Inflicted blankLog(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault blankLog(FaultContext scene)
+      throws IOException, InterruptedException {
     Cast cast = Cast.of(scene);
     scene.willUndo(scene.network()::heal);
     // Unlike a cut, a reset leaves no entries on their way.
@@ -102,7 +103,8 @@ final class BlankSectors {
   }
 
   /** The mounts die too, because they would commit the journal's entries themselves. */
-  private static Inflicted blankJournal(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault blankJournal(FaultContext scene)
+      throws IOException, InterruptedException {
     List<ProcessHandle> mounts = scene.mounts();
     Cast cast = Cast.of(scene);
     // A mount would still reach a node that is only cut off from the others.
@@ -132,7 +134,8 @@ final class BlankSectors {
    * Starts the victim with one of the sectors blank. If it refuses, it gets the sector back
    * afterwards, which is much quicker than a new disk.
    */
-  private static Inflicted blankOne(Scene scene, Cast cast, boolean hasLag, List<Sector> sectors)
+  private static InjectedFault blankOne(
+      FaultContext scene, Cast cast, boolean hasLag, List<Sector> sectors)
       throws IOException, InterruptedException {
     if (sectors.isEmpty()) {
       throw new IllegalStateException("no sector has such data");
@@ -143,7 +146,7 @@ final class BlankSectors {
     long begin = victim.logBytes();
     victim.start();
     boolean isBack = DamageFaults.comesBack(victim);
-    return Inflicted.on(
+    return InjectedFault.on(
         scene.locals(),
         () ->
             new Evidence(
@@ -167,7 +170,7 @@ final class BlankSectors {
   }
 
   /** Of any one segment, open or closed. */
-  private static List<Sector> inLog(Scene scene, LocalNode node) throws IOException {
+  private static List<Sector> inLog(FaultContext scene, LocalNode node) throws IOException {
     Path file = scene.pick(DamageFaults.matching(node.folder(), DamageFaults.LOG));
     byte[] bytes = Files.readAllBytes(file);
     return withData(file, bytes, 0, bytes.length);

@@ -43,7 +43,7 @@ final class Burst {
    *
    * @return entries that were added to the log
    */
-  static long untilLogIsPurged(Scene scene, Node away) throws InterruptedException {
+  static long untilLogIsPurged(FaultContext scene, Node away) throws InterruptedException {
     List<LocalNode> others = scene.others(away).stream().map(Node::local).toList();
     long from = index(others.getFirst());
     until(scene, away, () -> others.stream().allMatch(node -> firstLogged(node) > from));
@@ -55,7 +55,7 @@ final class Burst {
    *
    * @param isEnough polled by the calling thread
    */
-  static void until(Scene scene, Node besides, BooleanSupplier isEnough)
+  static void until(FaultContext scene, Node besides, BooleanSupplier isEnough)
       throws InterruptedException {
     AtomicBoolean isOver = new AtomicBoolean();
     ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
@@ -85,7 +85,7 @@ final class Burst {
   }
 
   private static long index(Node node) {
-    return Scene.status(node).map(StatusResponse::getRaftIndex).orElse(0L);
+    return FaultContext.status(node).map(StatusResponse::getRaftIndex).orElse(0L);
   }
 
   /** Where a node's log begins; 0 while its files come and go. */

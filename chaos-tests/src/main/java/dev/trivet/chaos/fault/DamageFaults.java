@@ -3,7 +3,7 @@ package dev.trivet.chaos.fault;
 import dev.trivet.chaos.environment.LocalNode;
 import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.proto.etcd.StatusResponse;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystems;
@@ -72,7 +72,7 @@ final class DamageFaults {
           victim.kill();
           Optional<Path> file = chosen(scene, victim, files);
           if (file.isEmpty()) {
-            return Inflicted.on(
+            return InjectedFault.on(
                 List.of(victim),
                 () -> new Evidence(false, "there is no file " + files + " yet"),
                 victim::start);
@@ -81,7 +81,7 @@ final class DamageFaults {
           long begin = victim.logBytes();
           victim.start();
           boolean isBack = comesBack(victim);
-          return Inflicted.on(
+          return InjectedFault.on(
               List.of(victim),
               () ->
                   new Evidence(
@@ -117,7 +117,7 @@ final class DamageFaults {
     }
   }
 
-  private static Optional<Path> chosen(Scene scene, LocalNode node, String files)
+  private static Optional<Path> chosen(FaultContext scene, LocalNode node, String files)
       throws IOException {
     List<Path> found = matching(node.folder(), files);
     return found.isEmpty() ? Optional.empty() : Optional.of(scene.pick(found));
@@ -136,7 +136,7 @@ final class DamageFaults {
     }
   }
 
-  private static Inflicted tear(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault tear(FaultContext scene) throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     victim.kill();
     List<Path> open = matching(victim.folder(), OPEN_LOG);
@@ -144,7 +144,7 @@ final class DamageFaults {
     long at = open.isEmpty() ? -1 : Damage.appendTorn(open.getLast(), scene.random());
     victim.start();
     boolean isBack = comesBack(victim);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           String said = Traces.first(victim, begin, COMPLAINT);
@@ -157,7 +157,8 @@ final class DamageFaults {
   }
 
   /** Runs only when named, because a copy that is only seconds old may go undetected. */
-  private static Inflicted restoreOld(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault restoreOld(FaultContext scene)
+      throws IOException, InterruptedException {
     LocalNode victim = scene.follower().local();
     LocalNode other = scene.others(victim).getFirst().local();
     Path copy = victim.folder().resolveSibling(victim.name() + ".copy");
@@ -172,10 +173,10 @@ final class DamageFaults {
     other.kill();
     victim.wipe();
     Damage.copy(copy, victim.folder());
-    Folders.deleteTree(copy);
+    Directories.deleteTree(copy);
     victim.start();
     boolean isBack = comesBack(victim);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim, other),
         () ->
             new Evidence(true, "old copy in place; node " + (isBack ? "serves" : "does not serve")),
@@ -187,6 +188,6 @@ final class DamageFaults {
 
   /** The last entry that a node reports as applied; 0 if it does not respond. */
   static long applied(LocalNode node) {
-    return Scene.status(node).map(StatusResponse::getRaftAppliedIndex).orElse(0L);
+    return FaultContext.status(node).map(StatusResponse::getRaftAppliedIndex).orElse(0L);
   }
 }

@@ -29,23 +29,23 @@ final class DiskFaults {
 
   static List<FaultKind> kinds() {
     return List.of(
-        trouble("sync-eio-leader", Scene::leader, fails(Errno.EIO, 1, Kind.SYNC)),
-        trouble("sync-eio-follower", Scene::follower, fails(Errno.EIO, 1, Kind.SYNC)),
-        trouble("write-eio-leader", Scene::leader, fails(Errno.EIO, 1, Kind.WRITE)),
-        trouble("write-eio-sometimes", Scene::any, fails(Errno.EIO, 8, Kind.WRITE)),
+        trouble("sync-eio-leader", FaultContext::leader, fails(Errno.EIO, 1, Kind.SYNC)),
+        trouble("sync-eio-follower", FaultContext::follower, fails(Errno.EIO, 1, Kind.SYNC)),
+        trouble("write-eio-leader", FaultContext::leader, fails(Errno.EIO, 1, Kind.WRITE)),
+        trouble("write-eio-sometimes", FaultContext::any, fails(Errno.EIO, 8, Kind.WRITE)),
         FaultKind.of(
                 "read-eio",
                 "every twentieth read of a node that starts fails with EIO",
                 NEEDS,
                 DiskFaults::failReads)
             .lasting(A_START),
-        trouble("no-space", Scene::leader, fails(Errno.ENOSPC, 1, Kind.WRITE)),
-        trouble("read-only", Scene::any, fails(Errno.EROFS, 1, Kind.WRITE, Kind.SYNC)),
-        trouble("slow-sync-leader", Scene::leader, late(SLOW)),
-        trouble("slow-sync-follower", Scene::follower, late(SLOW)),
-        trouble("stalled-sync-leader", Scene::leader, late(STALLED))
+        trouble("no-space", FaultContext::leader, fails(Errno.ENOSPC, 1, Kind.WRITE)),
+        trouble("read-only", FaultContext::any, fails(Errno.EROFS, 1, Kind.WRITE, Kind.SYNC)),
+        trouble("slow-sync-leader", FaultContext::leader, late(SLOW)),
+        trouble("slow-sync-follower", FaultContext::follower, late(SLOW)),
+        trouble("stalled-sync-leader", FaultContext::leader, late(STALLED))
             .lasting(Duration.ofSeconds(12)),
-        trouble("stalled-sync-follower", Scene::follower, late(STALLED))
+        trouble("stalled-sync-follower", FaultContext::follower, late(STALLED))
             .lasting(Duration.ofSeconds(12)),
         clock("clock-forward", HOUR),
         clock("clock-back", HOUR.negated()));
@@ -59,7 +59,8 @@ final class DiskFaults {
     return new Trouble(Set.of(Kind.SYNC), Errno.NONE, 1, delay);
   }
 
-  private static FaultKind trouble(String name, Function<Scene, Node> victim, Trouble trouble) {
+  private static FaultKind trouble(
+      String name, Function<FaultContext, Node> victim, Trouble trouble) {
     String what =
         trouble.errno() == Errno.NONE
             ? "each sync takes " + trouble.delay().toMillis() + " ms more"
@@ -69,9 +70,9 @@ final class DiskFaults {
         name, what, NEEDS, scene -> inTrouble(victim.apply(scene).local(), trouble));
   }
 
-  private static Inflicted inTrouble(LocalNode victim, Trouble trouble) throws IOException {
+  private static InjectedFault inTrouble(LocalNode victim, Trouble trouble) throws IOException {
     victim.shim().trouble(trouble);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           Shim.Counted counted = victim.shim().counted();
@@ -88,11 +89,12 @@ final class DiskFaults {
   }
 
   /** A running node serves most reads from memory, so restart it to make it read from disk. */
-  private static Inflicted failReads(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault failReads(FaultContext scene)
+      throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     victim.kill();
     scene.willUndo(() -> victim.shim().heal());
-    Inflicted trouble = inTrouble(victim, fails(Errno.EIO, ONE_READ_IN, Kind.READ));
+    InjectedFault trouble = inTrouble(victim, fails(Errno.EIO, ONE_READ_IN, Kind.READ));
     victim.start();
     return trouble;
   }
@@ -106,7 +108,7 @@ final class DiskFaults {
           LocalNode chosen = scene.leader().local();
           chosen.shim().setClock(ahead);
           long begin = chosen.logBytes();
-          return Inflicted.on(
+          return InjectedFault.on(
               List.of(chosen),
               () -> {
                 Duration seen = chosen.shim().clockAhead(chosen.pid());

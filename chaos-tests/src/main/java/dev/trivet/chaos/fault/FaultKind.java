@@ -34,7 +34,7 @@ public record FaultKind(
   /** Makes the fault happen. */
   @FunctionalInterface
   public interface Action {
-    Inflicted inflict(Scene scene) throws IOException, InterruptedException;
+    InjectedFault inflict(FaultContext scene) throws IOException, InterruptedException;
   }
 
   /** Needs processes alone and lasts as long as most. */

@@ -43,7 +43,7 @@ final class FullVolume {
 
   private static final Duration FREEING_LIMIT = Duration.ofMinutes(2);
 
-  private final Scene scene;
+  private final FaultContext scene;
   private final String volume = Clusters.unusedName("full");
   private final Map<LocalNode, Long> processes = new HashMap<>();
   private final List<String> endpoints;
@@ -52,19 +52,19 @@ final class FullVolume {
   private @Nullable MountProcess mount;
   private long acceptedBytes;
 
-  private FullVolume(Scene scene) {
+  private FullVolume(FaultContext scene) {
     this.scene = scene;
     this.endpoints = scene.nodes().stream().map(Node::endpoint).toList();
     this.directory = scene.locals().getFirst().folder().resolveSibling("full-volume");
     this.file = directory.resolve("file");
   }
 
-  static Inflicted inflict(Scene scene) throws IOException, InterruptedException {
+  static InjectedFault inflict(FaultContext scene) throws IOException, InterruptedException {
     FullVolume fault = new FullVolume(scene);
     scene.willUndo(fault::cleanUp);
     fault.prepare();
     fault.fill();
-    return Inflicted.on(scene.nodes(), fault::checkWhileFull, fault::delete);
+    return InjectedFault.on(scene.nodes(), fault::checkWhileFull, fault::delete);
   }
 
   private void prepare() throws IOException, InterruptedException {

@@ -35,7 +35,7 @@ final class LaggingReplacement {
 
   private LaggingReplacement() {}
 
-  static Inflicted inflict(Scene scene) throws IOException, InterruptedException {
+  static InjectedFault inflict(FaultContext scene) throws IOException, InterruptedException {
     Node lagging = scene.follower();
     Node victim = scene.pick(scene.others(lagging));
     lagging.local().kill();
@@ -46,7 +46,7 @@ final class LaggingReplacement {
     if (isRemoved) {
       requireMajority(scene.others(victim), files);
     }
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(lagging, victim),
         () ->
             new Evidence(
@@ -64,7 +64,8 @@ final class LaggingReplacement {
   }
 
   /** Returns the extents' files, relative to a data directory. */
-  private static List<Path> storeBlobs(Scene scene, Node absent) throws InterruptedException {
+  private static List<Path> storeBlobs(FaultContext scene, Node absent)
+      throws InterruptedException {
     List<Path> files = new ArrayList<>();
     byte[] content = new byte[BLOB_BYTES];
     try (TrivetClient client = Members.others(scene, absent)) {

@@ -70,7 +70,7 @@ final class MemberFaults {
             .onlyWhenNamed());
   }
 
-  private static Inflicted transfer(Scene scene) throws InterruptedException {
+  private static InjectedFault transfer(FaultContext scene) throws InterruptedException {
     Node before = scene.leader();
     Node wanted = scene.pick(scene.others(before));
     // A node that has just returned may be rejected as leader until it has caught up, so retry.
@@ -84,7 +84,7 @@ final class MemberFaults {
               moveLeader(scene.leader(), wanted);
               return scene.leader().equals(wanted);
             });
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(before, wanted),
         () ->
             new Evidence(isDone, "leader %s -> %s".formatted(before.name(), scene.leader().name())),
@@ -93,7 +93,7 @@ final class MemberFaults {
 
   /** Uses etcd's API, which all compared stores have. The request goes to the leader. */
   private static void moveLeader(Node leader, Node wanted) {
-    Optional<StatusResponse> target = Scene.status(wanted);
+    Optional<StatusResponse> target = FaultContext.status(wanted);
     try (TrivetClient client = Clusters.connect(List.of(leader.endpoint()))) {
       if (target.isPresent()) {
         var _ =
@@ -109,23 +109,23 @@ final class MemberFaults {
     }
   }
 
-  private static Inflicted replace(Scene scene) throws InterruptedException {
+  private static InjectedFault replace(FaultContext scene) throws InterruptedException {
     LocalNode victim = scene.any().local();
     var _ = Members.remove(scene, victim);
     boolean hasEnded = Waiting.comes(END, () -> !victim.isRunning());
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> new Evidence(hasEnded, "removed, " + (hasEnded ? "ended by itself" : "still there")),
         () -> Members.readmit(scene, victim));
   }
 
-  private static Inflicted wipe(Scene scene, LocalNode victim)
+  private static InjectedFault wipe(FaultContext scene, LocalNode victim)
       throws IOException, InterruptedException {
     victim.kill();
     long before = files(victim.folder());
     victim.wipe();
     long after = files(victim.folder());
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> new Evidence(before > 0 && after == 0, before + " files -> " + after),
         () -> Members.readmit(scene, victim));
@@ -137,7 +137,7 @@ final class MemberFaults {
     }
   }
 
-  private static Inflicted install(Scene scene, boolean isKilled)
+  private static InjectedFault install(FaultContext scene, boolean isKilled)
       throws IOException, InterruptedException {
     LocalNode victim = scene.follower().local();
     victim.kill();
@@ -149,7 +149,7 @@ final class MemberFaults {
       victim.kill();
       victim.start();
     }
-    return Inflicted.on(List.of(victim), () -> Evidence.NONE, () -> {})
+    return InjectedFault.on(List.of(victim), () -> Evidence.NONE, () -> {})
         .thenLook(
             () -> {
               String said = Traces.first(victim, begin, INSTALLED);

@@ -30,7 +30,7 @@ final class Members {
   private Members() {}
 
   /** Wipes a node and makes it a voter again, as a new incarnation with the same name. */
-  static void readmit(Scene scene, LocalNode node) throws IOException, InterruptedException {
+  static void readmit(FaultContext scene, LocalNode node) throws IOException, InterruptedException {
     if (node.isRunning()) {
       node.kill();
     }
@@ -62,7 +62,7 @@ final class Members {
   }
 
   /** Removes a member permanently; false if that was rejected until the time limit. */
-  static boolean remove(Scene scene, Node node) throws InterruptedException {
+  static boolean remove(FaultContext scene, Node node) throws InterruptedException {
     try (TrivetClient client = others(scene, node)) {
       long end = System.nanoTime() + LIMIT_MILLIS * 1_000_000;
       while (find(client, node, member -> isRole(member, VOTER)).isPresent()
@@ -74,7 +74,7 @@ final class Members {
     }
   }
 
-  static TrivetClient others(Scene scene, Node node) {
+  static TrivetClient others(FaultContext scene, Node node) {
     List<String> endpoints = scene.others(node).stream().map(Node::endpoint).toList();
     return Clusters.connect(endpoints);
   }

@@ -78,7 +78,7 @@ final class NetworkFaults {
   @FunctionalInterface
   private interface Rules {
     /** Returns the affected nodes. */
-    List<Node> make(Scene scene, Network network) throws IOException;
+    List<Node> make(FaultContext scene, Network network) throws IOException;
   }
 
   private record Draft(String name, String what, Set<Capability> needs) {
@@ -91,7 +91,7 @@ final class NetworkFaults {
             Network network = scene.network();
             scene.willUndo(network::heal);
             List<Node> victims = rules.make(scene, network);
-            return Inflicted.on(victims, () -> touched(network), network::heal);
+            return InjectedFault.on(victims, () -> touched(network), network::heal);
           });
     }
   }
@@ -105,7 +105,8 @@ final class NetworkFaults {
     return new Evidence(touched.count() > 0, touched.what());
   }
 
-  private static List<Node> isolate(Scene scene, Network network, Node node) throws IOException {
+  private static List<Node> isolate(FaultContext scene, Network network, Node node)
+      throws IOException {
     var _ = mute(scene, network, node);
     return deafen(scene, network, node);
   }
@@ -115,25 +116,27 @@ final class NetworkFaults {
     return List.of(node);
   }
 
-  private static List<Node> mute(Scene scene, Network network, Node node) throws IOException {
+  private static List<Node> mute(FaultContext scene, Network network, Node node)
+      throws IOException {
     for (Node other : scene.others(node)) {
       network.cut(node, other);
     }
     return List.of(node);
   }
 
-  private static List<Node> deafen(Scene scene, Network network, Node node) throws IOException {
+  private static List<Node> deafen(FaultContext scene, Network network, Node node)
+      throws IOException {
     for (Node other : scene.others(node)) {
       network.cut(other, node);
     }
     return List.of(node);
   }
 
-  private static List<Node> splitAll(Scene scene, Network network) throws IOException {
+  private static List<Node> splitAll(FaultContext scene, Network network) throws IOException {
     return each(scene, network::cut);
   }
 
-  private static List<Node> bridge(Scene scene, Network network) throws IOException {
+  private static List<Node> bridge(FaultContext scene, Network network) throws IOException {
     Node leader = scene.leader();
     Node other = scene.pick(scene.others(leader));
     network.cut(leader, other);
@@ -141,7 +144,7 @@ final class NetworkFaults {
     return List.of(leader, other);
   }
 
-  private static List<Node> slow(Scene scene, Network network) throws IOException {
+  private static List<Node> slow(FaultContext scene, Network network) throws IOException {
     for (Node node : scene.nodes()) {
       network.limit(node, SLOW_BYTES);
     }
@@ -154,7 +157,7 @@ final class NetworkFaults {
     void rule(Node from, Node to) throws IOException;
   }
 
-  private static List<Node> each(Scene scene, Way way) throws IOException {
+  private static List<Node> each(FaultContext scene, Way way) throws IOException {
     for (Node from : scene.nodes()) {
       for (Node to : scene.others(from)) {
         way.rule(from, to);
@@ -163,13 +166,13 @@ final class NetworkFaults {
     return scene.nodes();
   }
 
-  private static Inflicted flap(Scene scene) {
+  private static InjectedFault flap(FaultContext scene) {
     Network network = scene.network();
     Node leader = scene.leader();
     CompletableFuture<Void> enough = new CompletableFuture<>();
     CompletableFuture<Evidence> end = new CompletableFuture<>();
     var _ = Thread.ofVirtual().name("flapping").start(() -> flapUntil(scene, leader, enough, end));
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(leader),
         () -> {
           enough.complete(null);
@@ -188,7 +191,10 @@ final class NetworkFaults {
   }
 
   private static void flapUntil(
-      Scene scene, Node leader, CompletableFuture<Void> enough, CompletableFuture<Evidence> end) {
+      FaultContext scene,
+      Node leader,
+      CompletableFuture<Void> enough,
+      CompletableFuture<Evidence> end) {
     Network network = scene.network();
     long dropped = 0;
     int cuts = 0;
@@ -208,7 +214,7 @@ final class NetworkFaults {
     }
   }
 
-  private static Inflicted move(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault move(FaultContext scene) throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     if (!(scene.network() instanceof HostNetwork hosts)) {
       throw new IllegalStateException("addresses can be changed on hosts only");
@@ -217,7 +223,7 @@ final class NetworkFaults {
     victim.kill();
     String after = hosts.move(victim);
     victim.start();
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> new Evidence(!before.equals(after), before + " -> " + after),
         () -> {});

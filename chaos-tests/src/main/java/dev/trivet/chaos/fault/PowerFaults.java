@@ -21,8 +21,8 @@ final class PowerFaults {
     return List.of(
         cut("power-leader", scene -> List.of(scene.leader())),
         cut("power-follower", scene -> List.of(scene.follower())),
-        cut("power-all", Scene::nodes),
-        cutWithMounts("power-all-mount", Scene::nodes),
+        cut("power-all", FaultContext::nodes),
+        cutWithMounts("power-all-mount", FaultContext::nodes),
         cutWithMounts("power-node-mount", scene -> List.of(scene.any())),
         FaultKind.of(
             "disk-gone",
@@ -49,7 +49,7 @@ final class PowerFaults {
             .onlyWhenNamed());
   }
 
-  private static FaultKind cut(String name, Function<Scene, List<Node>> victims) {
+  private static FaultKind cut(String name, Function<FaultContext, List<Node>> victims) {
     return FaultKind.of(
         name,
         "the power fails: what was not synced is gone",
@@ -57,11 +57,12 @@ final class PowerFaults {
         scene -> {
           List<LocalNode> chosen = victims.apply(scene).stream().map(Node::local).toList();
           cutPower(scene, chosen, List.of());
-          return Inflicted.on(chosen, () -> gone(chosen), () -> Each.of(chosen, PowerFaults::back));
+          return InjectedFault.on(
+              chosen, () -> gone(chosen), () -> Each.of(chosen, PowerFaults::back));
         });
   }
 
-  private static FaultKind cutWithMounts(String name, Function<Scene, List<Node>> victims) {
+  private static FaultKind cutWithMounts(String name, Function<FaultContext, List<Node>> victims) {
     return FaultKind.of(
             name,
             "the power fails, also for the mounts under the database workloads",
@@ -70,7 +71,7 @@ final class PowerFaults {
               List<ProcessHandle> mounts = scene.mounts();
               List<LocalNode> chosen = victims.apply(scene).stream().map(Node::local).toList();
               cutPower(scene, chosen, mounts);
-              return Inflicted.on(
+              return InjectedFault.on(
                   chosen,
                   () -> {
                     if (chosen.size() < scene.nodes().size()) {
@@ -90,7 +91,8 @@ final class PowerFaults {
   }
 
   /** A mount has its unsynced data only in memory, so killing it is the same as a power cut. */
-  private static void cutPower(Scene scene, List<LocalNode> victims, List<ProcessHandle> mounts)
+  private static void cutPower(
+      FaultContext scene, List<LocalNode> victims, List<ProcessHandle> mounts)
       throws IOException, InterruptedException {
     // Paused first. Otherwise a node could acknowledge a write between its disk's failure and its
     // own.
@@ -123,18 +125,18 @@ final class PowerFaults {
     victim.start();
   }
 
-  private static Inflicted gone(Scene scene) throws IOException {
+  private static InjectedFault gone(FaultContext scene) throws IOException {
     LocalNode victim = scene.any().local();
     scene.willUndo(() -> back(victim));
     victim.disk().cut();
-    return Inflicted.on(List.of(victim), () -> gone(List.of(victim)), () -> back(victim));
+    return InjectedFault.on(List.of(victim), () -> gone(List.of(victim)), () -> back(victim));
   }
 
-  private static Inflicted full(Scene scene, LocalNode victim) throws IOException {
+  private static InjectedFault full(FaultContext scene, LocalNode victim) throws IOException {
     scene.willUndo(victim.disk()::free);
     long left = victim.disk().fill();
     long begin = victim.logBytes();
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           String said =

@@ -34,7 +34,7 @@ final class ProcessFaults {
         kill("kill-leader", scene -> List.of(scene.leader())),
         kill("kill-follower", scene -> List.of(scene.follower())),
         kill("kill-majority", scene -> scene.others(scene.any())),
-        kill("kill-all", Scene::nodes),
+        kill("kill-all", FaultContext::nodes),
         FaultKind.of(
                 "kill-mount",
                 "SIGKILL of the mounts under the database workloads",
@@ -44,9 +44,9 @@ final class ProcessFaults {
             .onlyWhenNamed(),
         pause("pause-leader", scene -> List.of(scene.leader())),
         pause("pause-follower", scene -> List.of(scene.follower())),
-        pause("pause-all", Scene::nodes),
+        pause("pause-all", FaultContext::nodes),
         pause("pause-leader-long", scene -> List.of(scene.leader())).lasting(BEYOND),
-        pause("pause-all-long", Scene::nodes).lasting(BEYOND).onlyWhenNamed(),
+        pause("pause-all-long", FaultContext::nodes).lasting(BEYOND).onlyWhenNamed(),
         FaultKind.of(
             "pause-cut-leader",
             "the leader is isolated and paused, and resumes before the partition ends",
@@ -71,10 +71,10 @@ final class ProcessFaults {
             .onlyWhenNamed());
   }
 
-  private static Inflicted killMounts(Scene scene) {
+  private static InjectedFault killMounts(FaultContext scene) {
     List<ProcessHandle> mounts = scene.mounts();
     mounts.forEach(ProcessHandle::destroyForcibly);
-    return Inflicted.on(List.of(), () -> mountsGone(mounts), () -> {});
+    return InjectedFault.on(List.of(), () -> mountsGone(mounts), () -> {});
   }
 
   /** Waits for killed mounts to exit. */
@@ -84,7 +84,7 @@ final class ProcessFaults {
     return new Evidence(gone == mounts.size(), gone + " mount processes gone");
   }
 
-  private static FaultKind kill(String name, Function<Scene, List<Node>> victims) {
+  private static FaultKind kill(String name, Function<FaultContext, List<Node>> victims) {
     return FaultKind.of(
         name,
         "SIGKILL",
@@ -96,7 +96,7 @@ final class ProcessFaults {
           for (Node victim : chosen) {
             victim.kill();
           }
-          return Inflicted.on(
+          return InjectedFault.on(
                   chosen,
                   () -> {
                     boolean areGone = chosen.stream().noneMatch(Node::isRunning);
@@ -117,7 +117,7 @@ final class ProcessFaults {
         });
   }
 
-  private static FaultKind pause(String name, Function<Scene, List<Node>> victims) {
+  private static FaultKind pause(String name, Function<FaultContext, List<Node>> victims) {
     return FaultKind.of(
         name,
         "SIGSTOP, then SIGCONT",
@@ -129,7 +129,7 @@ final class ProcessFaults {
             scene.willUndo(victim::resume);
             victim.pause();
           }
-          return Inflicted.on(
+          return InjectedFault.on(
                   chosen,
                   () -> {
                     boolean areStill = true;
@@ -150,7 +150,8 @@ final class ProcessFaults {
    * On resuming, the node believes that it leads, has client requests queued, and cannot know of
    * its successor. A node that was only paused would learn of it before handling anything else.
    */
-  private static Inflicted pauseCutOff(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault pauseCutOff(FaultContext scene)
+      throws IOException, InterruptedException {
     Node leader = scene.leader();
     Network network = scene.network();
     scene.willUndo(leader::resume);
@@ -160,7 +161,7 @@ final class ProcessFaults {
       network.cut(leader, other);
       network.cut(other, leader);
     }
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(leader),
         () -> {
           Node.Standstill standstill = leader.standstill();
@@ -179,7 +180,8 @@ final class ProcessFaults {
         });
   }
 
-  private static Inflicted crashLoop(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault crashLoop(FaultContext scene)
+      throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     List<Long> pids = new ArrayList<>();
     for (int i = 0; i < CRASHES; i++) {
@@ -188,13 +190,14 @@ final class ProcessFaults {
       victim.start();
       Thread.sleep(scene.random().nextLong(CRASH_MILLIS));
     }
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> new Evidence(true, "processes " + pids + " gone, now " + victim.pid()),
         () -> {});
   }
 
-  private static Inflicted upgrade(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault upgrade(FaultContext scene)
+      throws IOException, InterruptedException {
     List<String> former = new ArrayList<>();
     List<String> ends =
         restartInTurn(
@@ -214,7 +217,7 @@ final class ProcessFaults {
    * @param between runs between a node's stop and its start
    * @return lines for the report
    */
-  private static List<String> restartInTurn(Scene scene, Consumer<LocalNode> between)
+  private static List<String> restartInTurn(FaultContext scene, Consumer<LocalNode> between)
       throws IOException, InterruptedException {
     List<String> ends = new ArrayList<>();
     for (Node node : scene.shuffled()) {
@@ -228,8 +231,8 @@ final class ProcessFaults {
     return ends;
   }
 
-  private static Inflicted ended(Scene scene, boolean isSeen, List<String> ends) {
-    return Inflicted.on(
+  private static InjectedFault ended(FaultContext scene, boolean isSeen, List<String> ends) {
+    return InjectedFault.on(
         scene.nodes(), () -> new Evidence(isSeen, String.join(", ", ends)), () -> {});
   }
 }

@@ -74,7 +74,7 @@ final class ResourceFaults {
             .lasting(LONG));
   }
 
-  private static Inflicted fewFiles(Scene scene) throws IOException {
+  private static InjectedFault fewFiles(FaultContext scene) throws IOException {
     LocalNode victim = scene.leader().local();
     String pid = Long.toString(victim.pid());
     String before =
@@ -83,7 +83,7 @@ final class ResourceFaults {
     var _ = Programs.run("prlimit", "--pid", pid, "--nofile=" + open + ":");
     long begin = victim.logBytes();
     StuckClients stuckClients = StuckClients.at(victim.endpoint(), STUCK / 4);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           String said = Traces.first(victim, begin, FILES);
@@ -113,13 +113,13 @@ final class ResourceFaults {
         .ofTrivet();
   }
 
-  private static Inflicted restarted(Scene scene, String option)
+  private static InjectedFault restarted(FaultContext scene, String option)
       throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     victim.kill();
     long begin = victim.logBytes();
     victim.start(List.of(option));
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           boolean isSmall =
@@ -142,10 +142,10 @@ final class ResourceFaults {
         });
   }
 
-  private static Inflicted grouped(LocalNode victim, Resource resource, long limit)
+  private static InjectedFault grouped(LocalNode victim, Resource resource, long limit)
       throws IOException {
     ControlGroup group = ControlGroup.around(victim, resource, limit);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(victim),
         () -> {
           long met = group.met();
@@ -156,12 +156,12 @@ final class ResourceFaults {
         group::remove);
   }
 
-  private static Inflicted busy(Scene scene) throws IOException {
+  private static InjectedFault busy(FaultContext scene) throws IOException {
     List<Process> busy = new ArrayList<>();
     for (int i = 0; i < BUSY; i++) {
       busy.add(new ProcessBuilder("sh", "-c", "while :; do :; done").start());
     }
-    return Inflicted.on(
+    return InjectedFault.on(
         scene.nodes(),
         () -> {
           long millis =
@@ -178,10 +178,10 @@ final class ResourceFaults {
         });
   }
 
-  private static Inflicted stuck(Scene scene) {
+  private static InjectedFault stuck(FaultContext scene) {
     Node leader = scene.leader();
     StuckClients clients = StuckClients.at(leader.endpoint(), STUCK);
-    return Inflicted.on(
+    return InjectedFault.on(
         List.of(leader),
         () ->
             new Evidence(

@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Clients that request everything and never read a response. */
 final class StuckClients implements AutoCloseable {
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
-  private static final long PATIENCE_SECONDS = 120;
+  private static final long TIMEOUT_SECONDS = 120;
 
   private final List<TrivetClient> clients = new ArrayList<>();
   private final AtomicInteger open = new AtomicInteger();
@@ -54,7 +54,7 @@ final class StuckClients implements AutoCloseable {
   }
 
   private <Q, A> void ask(TrivetClient client, MethodDescriptor<Q, A> method, Q request) {
-    CallOptions patient = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    CallOptions patient = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     ClientCall<Q, A> call = client.channel().newCall(method, patient);
     open.incrementAndGet();
     call.start(

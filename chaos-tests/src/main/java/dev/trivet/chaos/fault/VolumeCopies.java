@@ -4,7 +4,7 @@ import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.VolumeOwner;
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -41,7 +41,8 @@ final class VolumeCopies {
         .onlyWhenNamed();
   }
 
-  private static Inflicted snapshot(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault snapshot(FaultContext scene)
+      throws IOException, InterruptedException {
     String name = Clusters.unusedName("snapshot");
     List<String> checked = new ArrayList<>();
     try (TrivetClient client = connect(scene)) {
@@ -62,7 +63,7 @@ final class VolumeCopies {
     return report(checked);
   }
 
-  private static Inflicted backup(Scene scene) throws IOException, InterruptedException {
+  private static InjectedFault backup(FaultContext scene) throws IOException, InterruptedException {
     String name = Clusters.unusedName("backup");
     List<String> checked = new ArrayList<>();
     Path repository = Files.createTempDirectory("trivet-backup");
@@ -86,13 +87,13 @@ final class VolumeCopies {
         var _ = client.volumes().delete(copy, true);
       }
     } finally {
-      Folders.deleteTree(repository);
+      Directories.deleteTree(repository);
     }
     return report(checked);
   }
 
   /** Runs {@code trivet backup} in this process, and returns its output. */
-  private static String runBackupCommand(Scene scene, Path repository, String... arguments)
+  private static String runBackupCommand(FaultContext scene, Path repository, String... arguments)
       throws IOException {
     List<String> command = new ArrayList<>(List.of("backup"));
     command.addAll(List.of(arguments));
@@ -116,7 +117,7 @@ final class VolumeCopies {
     return output.toString().strip();
   }
 
-  private static List<Source> expectCopies(Scene scene) {
+  private static List<Source> expectCopies(FaultContext scene) {
     if (scene.volumeOwners().isEmpty()) {
       throw new IllegalStateException("this fault needs the workload postgres or mariadb");
     }
@@ -125,11 +126,12 @@ final class VolumeCopies {
         .toList();
   }
 
-  private static TrivetClient connect(Scene scene) {
+  private static TrivetClient connect(FaultContext scene) {
     return Clusters.builder(scene.environment().endpoints()).deadline(TIMEOUT).connect();
   }
 
-  private static Inflicted report(List<String> checked) {
-    return Inflicted.on(List.of(), () -> new Evidence(true, String.join(", ", checked)), () -> {});
+  private static InjectedFault report(List<String> checked) {
+    return InjectedFault.on(
+        List.of(), () -> new Evidence(true, String.join(", ", checked)), () -> {});
   }
 }

@@ -8,7 +8,7 @@ import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.peer.Member;
 import dev.trivet.replicate.recovery.OfflineLog;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.Store;
 import dev.trivet.store.StoreOptions;
 import java.io.IOException;
@@ -66,12 +66,12 @@ public final class Generator {
   public static List<NodeProcess> generate(DataSet data, int count, Path directory)
       throws IOException, InterruptedException {
     requireEmptyWithRoom(directory, (long) count * data.extents());
-    List<Path> folders =
+    List<Path> directories =
         IntStream.rangeClosed(1, count)
             .mapToObj(n -> directory.toAbsolutePath().resolve("n" + n))
             .toList();
     List<OfflineExtents> disks = new ArrayList<>();
-    for (Path folder : folders) {
+    for (Path folder : directories) {
       disks.add(new OfflineExtents(folder.resolve("extents")));
     }
     String clusterId = newId();
@@ -79,14 +79,14 @@ public final class Generator {
     try (Store store = Store.open(scratch, STORE);
         DataWriter writer = new DataWriter(store, disks)) {
       writer.write(data);
-      for (Path folder : folders) {
+      for (Path folder : directories) {
         var _ = store.checkpoint(folder.resolve("store"));
         new OfflineLog(folder, clusterId).startFrom(store);
       }
     }
-    Folders.deleteTree(scratch);
+    Directories.deleteTree(scratch);
     var _ = Processes.output("sync", "-f", directory.toAbsolutePath().toString());
-    return identify(folders, clusterId);
+    return identify(directories, clusterId);
   }
 
   /** The one node that {@link #generate} made in this directory. */
@@ -100,18 +100,18 @@ public final class Generator {
         List.of());
   }
 
-  private static List<NodeProcess> identify(List<Path> folders, String clusterId)
+  private static List<NodeProcess> identify(List<Path> directories, String clusterId)
       throws IOException {
     List<NodeProcess> nodes = new ArrayList<>();
     List<Member> members = new ArrayList<>();
-    for (Path folder : folders) {
+    for (Path folder : directories) {
       String name = String.valueOf(folder.getFileName());
       NodeProcess.Addresses at = NodeProcess.Addresses.free();
       nodes.add(new NodeProcess(name, folder, at, List.of()));
       members.add(new Member(name, newId(), at.raft(), at.peer(), at.client(), Member.Role.VOTER));
     }
-    for (int i = 0; i < folders.size(); i++) {
-      new IdentityFile(folders.get(i))
+    for (int i = 0; i < directories.size(); i++) {
+      new IdentityFile(directories.get(i))
           .write(new Identity(members.get(i), clusterId, members, true));
     }
     return nodes;

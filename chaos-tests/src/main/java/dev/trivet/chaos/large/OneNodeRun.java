@@ -98,9 +98,10 @@ public final class OneNodeRun implements AutoCloseable {
         "{\"volume\": \"%s\", \"inode\": 1, \"limit\": 100}".formatted(DataSet.volume(0));
     figures.timeRequest(
         "Console: a directory", () -> client.console("Volumes/ReadDirectory", files));
-    String folders =
+    String directories =
         "{\"bucket\": \"%s\", \"delimiter\": \"/\", \"limit\": 100}".formatted(DataSet.BUCKET);
-    figures.timeRequest("Console: a bucket", () -> client.console("Objects/ListObjects", folders));
+    figures.timeRequest(
+        "Console: a bucket", () -> client.console("Objects/ListObjects", directories));
   }
 
   private void clean(DataClient client) throws IOException, InterruptedException {

@@ -125,7 +125,8 @@ public final class FailNth implements Callable<Integer> {
     int next = 0;
     while (next < operations.size()) {
       Path place = folder.resolve(scenario.word() + "-" + operations.get(next));
-      try (Crowd crowd = Crowd.started(place, scenario.size(), scenario.entriesPerSnapshot())) {
+      try (ScenarioNodes crowd =
+          ScenarioNodes.started(place, scenario.size(), scenario.entriesPerSnapshot())) {
         scenario.prepare(crowd);
         boolean isWell = true;
         while (isWell && next < operations.size()) {
@@ -177,7 +178,7 @@ public final class FailNth implements Callable<Integer> {
                         System.out.printf(
                             "BROKEN %s, %s: %s%n",
                             result.scenario().word(), result.operation(), broken)));
-    boolean isKept = results.stream().allMatch(result -> result.broken().isEmpty());
-    System.out.println(isKept ? "KEPT" : "BROKEN");
+    boolean passed = results.stream().allMatch(result -> result.broken().isEmpty());
+    System.out.println(passed ? "KEPT" : "BROKEN");
   }
 }

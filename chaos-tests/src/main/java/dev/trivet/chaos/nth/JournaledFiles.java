@@ -55,7 +55,7 @@ final class JournaledFiles implements AutoCloseable {
     Thread writer = Thread.ofPlatform().daemon().start(() -> write(number, pages));
     Waiting.until(
         "the fsyncs return, or the node exits",
-        Crowd.SERVE_LIMIT,
+        ScenarioNodes.SERVE_LIMIT,
         () -> !writer.isAlive() || !node.isRunning());
     mount.process().destroyForcibly();
     writer.join();
@@ -64,7 +64,7 @@ final class JournaledFiles implements AutoCloseable {
       return new Scenario.Work(
           new Written.Told(pages.get(), 1, "a call on the mount failed"), false);
     }
-    try (TrivetClient client = Crowd.hastyClient(List.of(node))) {
+    try (TrivetClient client = ScenarioNodes.hastyClient(List.of(node))) {
       // A snapshot waits until the journal is closed.
       var _ = client.volumes().snapshots().create("s" + number, List.of(mount.volume()));
       client.volumes().snapshots().delete(mount.volume(), "s" + number);

@@ -26,11 +26,11 @@ final class Loop {
 
   private static final int MAX_WORD = 220;
 
-  private final Crowd crowd;
+  private final ScenarioNodes crowd;
   private final Scenario scenario;
   private final Shim.Kind kind;
 
-  Loop(Crowd crowd, Scenario scenario, Shim.Kind kind) {
+  Loop(ScenarioNodes crowd, Scenario scenario, Shim.Kind kind) {
     this.crowd = crowd;
     this.scenario = scenario;
     this.kind = kind;
@@ -120,7 +120,7 @@ final class Loop {
     // What a fault-free run wrote must be there, too.
     restart(counted.bitten() > 0);
     for (LocalNode node : crowd.nodes()) {
-      try (TrivetClient client = Crowd.client(List.of(node))) {
+      try (TrivetClient client = ScenarioNodes.client(List.of(node))) {
         crowd
             .written()
             .missing(client)
@@ -167,7 +167,7 @@ final class Loop {
   }
 
   private boolean isWritable() {
-    try (TrivetClient client = Crowd.hastyClient(crowd.nodes())) {
+    try (TrivetClient client = ScenarioNodes.hastyClient(crowd.nodes())) {
       return crowd.written().put(client).failed() == 0;
     }
   }

@@ -22,7 +22,7 @@ enum Scenario {
   /** A node starts on a directory with data: tables, a snapshot, a log, extents. */
   START("start", 1, 100) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       try (TrivetClient client = crowd.client()) {
         crowd.written().makeBucket(client);
         var _ = crowd.written().put(client, 130);
@@ -32,14 +32,14 @@ enum Scenario {
     }
 
     @Override
-    void rewind(Crowd crowd) throws IOException, InterruptedException {
+    void rewind(ScenarioNodes crowd) throws IOException, InterruptedException {
       if (crowd.victim().isRunning()) {
         crowd.victim().kill();
       }
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
       crowd.victim().start();
       return new Work(Written.Told.NOTHING, arrives(crowd));
     }
@@ -48,13 +48,13 @@ enum Scenario {
   /** Keys and a blob are written. */
   WRITE("write", 1, 1_000_000) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       START.prepare(crowd);
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
-      try (TrivetClient client = Crowd.hastyClient(crowd.nodes())) {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
+      try (TrivetClient client = ScenarioNodes.hastyClient(crowd.nodes())) {
         Written.Told told = crowd.written().put(client, 4);
         told = told.and(crowd.written().putBlob(client, 600_000));
         told = told.and(crowd.written().put(client, 2));
@@ -66,13 +66,13 @@ enum Scenario {
   /** A mount's fsyncs open a journal, which the node replays after the mount is killed. */
   JOURNAL("journal", 1, 1_000_000) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       START.prepare(crowd);
       var _ = crowd.files();
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
       return crowd.files().writeAndReplay();
     }
   },
@@ -80,12 +80,12 @@ enum Scenario {
   /** The state's tables are written into a snapshot, and the log before it goes. */
   SNAPSHOT("snapshot", 1, 40) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       START.prepare(crowd);
     }
 
     @Override
-    void rewind(Crowd crowd) throws IOException, InterruptedException {
+    void rewind(ScenarioNodes crowd) throws IOException, InterruptedException {
       super.rewind(crowd);
       long last = newestSnapshot(crowd.victim());
       try (TrivetClient client = crowd.client()) {
@@ -96,10 +96,10 @@ enum Scenario {
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
       long before = newestSnapshot(crowd.victim());
       Written.Told told = Written.Told.NOTHING;
-      try (TrivetClient client = Crowd.hastyClient(crowd.nodes())) {
+      try (TrivetClient client = ScenarioNodes.hastyClient(crowd.nodes())) {
         for (int i = 0; i < 10 && told.failed() == 0 && isOld(crowd, before); i++) {
           told = told.and(crowd.written().put(client));
           var _ = Waiting.comes(Duration.ofMillis(200), () -> !isOld(crowd, before));
@@ -108,7 +108,7 @@ enum Scenario {
       return new Work(told, !isOld(crowd, before));
     }
 
-    private static boolean isOld(Crowd crowd, long before) {
+    private static boolean isOld(ScenarioNodes crowd, long before) {
       return newestSnapshot(crowd.victim()) == before;
     }
   },
@@ -116,12 +116,12 @@ enum Scenario {
   /** A node without data joins and gets a snapshot, because the start of the log was purged. */
   INSTALLATION("installation", 3, 60) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       START.prepare(crowd);
     }
 
     @Override
-    void rewind(Crowd crowd) throws IOException, InterruptedException {
+    void rewind(ScenarioNodes crowd) throws IOException, InterruptedException {
       LocalNode victim = crowd.victim();
       if (victim.isRunning()) {
         victim.kill();
@@ -129,22 +129,22 @@ enum Scenario {
       victim.wipe();
       victim.start();
       require(
-          Waiting.comes(Crowd.SERVE_LIMIT, () -> crowd.role().equals(WAITING)),
+          Waiting.comes(ScenarioNodes.SERVE_LIMIT, () -> crowd.role().equals(WAITING)),
           victim.name() + " is not waiting to join");
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
       return new Work(Written.Told.NOTHING, arrives(crowd));
     }
 
     @Override
-    boolean isWhole(Crowd crowd) {
+    boolean isWhole(ScenarioNodes crowd) {
       return crowd.role().equals("VOTER");
     }
 
     @Override
-    void help(Crowd crowd) {
+    void help(ScenarioNodes crowd) {
       switch (crowd.role()) {
         case WAITING -> change(crowd, cluster -> cluster.add(crowd.victim().name()));
         case "LEARNER" -> change(crowd, cluster -> cluster.promote(crowd.victim().name()));
@@ -156,7 +156,7 @@ enum Scenario {
   /** A copy of an extent is gone from a node's disk, and comes back from another node. */
   REPAIR("repair", 3, 1_000_000) {
     @Override
-    void prepare(Crowd crowd) throws IOException, InterruptedException {
+    void prepare(ScenarioNodes crowd) throws IOException, InterruptedException {
       try (TrivetClient client = crowd.client()) {
         crowd.written().makeBucket(client);
         var _ = crowd.written().put(client, 5);
@@ -165,17 +165,17 @@ enum Scenario {
     }
 
     @Override
-    void rewind(Crowd crowd) throws IOException, InterruptedException {
+    void rewind(ScenarioNodes crowd) throws IOException, InterruptedException {
       super.rewind(crowd);
       LocalNode victim = crowd.victim();
       require(
-          Waiting.comes(Crowd.SERVE_LIMIT, () -> extents(victim).size() == 1),
+          Waiting.comes(ScenarioNodes.SERVE_LIMIT, () -> extents(victim).size() == 1),
           victim.name() + " has " + extents(victim));
       Files.delete(extents(victim).getFirst());
     }
 
     @Override
-    Work work(Crowd crowd) throws IOException, InterruptedException {
+    Work work(ScenarioNodes crowd) throws IOException, InterruptedException {
       LocalNode victim = crowd.victim();
       Written.Told told = read(crowd);
       require(
@@ -227,12 +227,13 @@ enum Scenario {
   }
 
   /** Once, when all nodes serve: writes what is to be there before. */
-  abstract void prepare(Crowd crowd) throws IOException, InterruptedException;
+  abstract void prepare(ScenarioNodes crowd) throws IOException, InterruptedException;
 
   /** Before each time: without a failure, up to where the work begins. */
-  void rewind(Crowd crowd) throws IOException, InterruptedException {
+  void rewind(ScenarioNodes crowd) throws IOException, InterruptedException {
     require(
-        Waiting.comes(Crowd.SERVE_LIMIT, () -> crowd.nodes().stream().allMatch(LocalNode::isReady)),
+        Waiting.comes(
+            ScenarioNodes.SERVE_LIMIT, () -> crowd.nodes().stream().allMatch(LocalNode::isReady)),
         "not all nodes serve before the work");
   }
 
@@ -249,18 +250,18 @@ enum Scenario {
    *
    * @throws IllegalStateException when the node neither ended nor did it
    */
-  abstract Work work(Crowd crowd) throws IOException, InterruptedException;
+  abstract Work work(ScenarioNodes crowd) throws IOException, InterruptedException;
 
   /**
    * Waits until the victim serves and has recovered, helping it if needed. Stops if it exits.
    *
    * @return whether it has recovered
    */
-  boolean arrives(Crowd crowd) throws InterruptedException {
+  boolean arrives(ScenarioNodes crowd) throws InterruptedException {
     LocalNode victim = crowd.victim();
     var _ =
         Waiting.comes(
-            Crowd.SERVE_LIMIT,
+            ScenarioNodes.SERVE_LIMIT,
             () -> {
               boolean isBack = victim.isReady() && isWhole(crowd);
               if (victim.isRunning() && !isBack) {
@@ -272,12 +273,12 @@ enum Scenario {
   }
 
   /** Whether a node that serves is back where it was before. */
-  boolean isWhole(Crowd crowd) {
+  boolean isWhole(ScenarioNodes crowd) {
     return true;
   }
 
   /** What an operator does for a running node that does not recover by itself. */
-  void help(Crowd crowd) {}
+  void help(ScenarioNodes crowd) {}
 
   static Optional<Scenario> named(String word) {
     return List.of(values()).stream().filter(one -> one.word.equals(word)).findFirst();
@@ -290,8 +291,8 @@ enum Scenario {
   }
 
   /** Reads the last blob at the victim. */
-  private static Written.Told read(Crowd crowd) {
-    try (TrivetClient client = Crowd.hastyClient(List.of(crowd.victim()))) {
+  private static Written.Told read(ScenarioNodes crowd) {
+    try (TrivetClient client = ScenarioNodes.hastyClient(List.of(crowd.victim()))) {
       crowd.written().readLastBlob(client);
       return Written.Told.NOTHING;
     } catch (TrivetException e) {
@@ -302,10 +303,10 @@ enum Scenario {
   /**
    * Sends a request to the other nodes, which wait for the victim. Gives up if the victim exits.
    */
-  private static void change(Crowd crowd, Consumer<Cluster> request) {
+  private static void change(ScenarioNodes crowd, Consumer<Cluster> request) {
     LocalNode victim = crowd.victim();
     List<LocalNode> others = crowd.nodes().stream().filter(node -> !node.equals(victim)).toList();
-    try (TrivetClient client = Crowd.client(others)) {
+    try (TrivetClient client = ScenarioNodes.client(others)) {
       Thread asking = Thread.startVirtualThread(() -> ask(client.cluster(), request));
       boolean isAnswered = false;
       while (victim.isRunning() && !isAnswered) {

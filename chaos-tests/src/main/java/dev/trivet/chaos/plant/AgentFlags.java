@@ -17,10 +17,10 @@ public final class AgentFlags {
    * Writes the agent's jar, which only names the class: the nodes of a run have this process's
    * class path.
    *
-   * @param folder the run's directory
+   * @param directory the run's directory
    */
-  public static List<String> of(Plant plant, Path folder) throws IOException {
-    Path jar = Files.createDirectories(folder).resolve("plant-agent.jar");
+  public static List<String> of(Plant plant, Path directory) throws IOException {
+    Path jar = Files.createDirectories(directory).resolve("plant-agent.jar");
     Manifest manifest = new Manifest();
     manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
     manifest.getMainAttributes().putValue("Premain-Class", PlantAgent.class.getName());

@@ -23,8 +23,8 @@ final class ShortCheckpoint {
 
   private ShortCheckpoint() {}
 
-  static void cut(Path folder) {
-    try (Store store = Store.open(folder, StoreOptions.DEFAULT)) {
+  static void cut(Path directory) {
+    try (Store store = Store.open(directory, StoreOptions.DEFAULT)) {
       LogPosition position = store.applied();
       Batch batch = store.begin();
       byte[] applied = leaveOut(store, batch);
@@ -33,7 +33,7 @@ final class ShortCheckpoint {
       store.putLocal(Table.LOCAL, APPLIED, applied);
       store.flush();
     }
-    dropTraces(folder);
+    dropTraces(directory);
   }
 
   /** Returns the checkpoint's own metadata. */
@@ -67,13 +67,13 @@ final class ShortCheckpoint {
   }
 
   /** Removes the files that opening it created, which a checkpoint does not have. */
-  private static void dropTraces(Path folder) {
-    try (DirectoryStream<Path> traces = Files.newDirectoryStream(folder, "LO{CK,G,G.*}")) {
+  private static void dropTraces(Path directory) {
+    try (DirectoryStream<Path> traces = Files.newDirectoryStream(directory, "LO{CK,G,G.*}")) {
       for (Path trace : traces) {
         Files.delete(trace);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("tidying up " + folder + " failed", e);
+      throw new UncheckedIOException("tidying up " + directory + " failed", e);
     }
   }
 }

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 /** Injects bugs through an agent in the nodes' JVMs. */
 public final class AgentPlanting implements Planting {
   @Override
-  public Planted plant(String name, Path folder) throws IOException {
+  public Planted plant(String name, Path directory) throws IOException {
     Plant plant = Plants.named(name);
     return new Planted(
-        AgentFlags.of(plant, folder), plant.hunt().faults(), plant.hunt().workloads());
+        AgentFlags.of(plant, directory), plant.hunt().faults(), plant.hunt().workloads());
   }
 }

@@ -131,7 +131,7 @@ public final class Planted implements Callable<Integer> {
       if (ended.isBroken() && !named.isEmpty()) {
         return new Trial(plant.name(), true, seconds, next, String.join("; ", named));
       }
-      if (!ended.isKept() || seconds + ended.seconds() > LIMIT.toSeconds()) {
+      if (!ended.passed() || seconds + ended.seconds() > LIMIT.toSeconds()) {
         return new Trial(plant.name(), false, seconds, next, ended.words());
       }
     }
@@ -150,7 +150,7 @@ public final class Planted implements Callable<Integer> {
                 ofAll(Plant.Hunt::workloads),
                 "--seconds",
                 "0"));
-    return new Trial(NONE, ended.isKept(), ended.seconds(), seed, ended.words());
+    return new Trial(NONE, ended.passed(), ended.seconds(), seed, ended.words());
   }
 
   private static String ofAll(Function<Plant.Hunt, List<String>> part) {
@@ -163,10 +163,10 @@ public final class Planted implements Callable<Integer> {
   }
 
   private ChaosProcess.Ended chaos(
-      String runFolder, long runSeed, Duration limit, List<String> arguments)
+      String runDirectory, long runSeed, Duration limit, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> all = new ArrayList<>(arguments);
     all.addAll(List.of("--seed", Long.toString(runSeed), "--environment", environment));
-    return new ChaosProcess(folder.resolve(runFolder), limit).run(all);
+    return new ChaosProcess(folder.resolve(runDirectory), limit).run(all);
   }
 }

@@ -77,7 +77,7 @@ record OperationTimeline(List<Operation<?, ?>> operations) {
 
   static String words(Result<?> result) {
     return switch (result) {
-      case Result.Answered<?>(Object answer) -> answer.toString();
+      case Result.Answered<?>(Object response) -> response.toString();
       case Result.Refused<?>(String reason) -> "refused: " + reason;
       case Result.Unknown<?>(String reason) -> "unknown: " + reason;
     };

@@ -105,7 +105,7 @@ public record Run(
     if (judgements.stream().anyMatch(judged -> judged.outcome() == Outcome.BROKEN)) {
       return Outcome.BROKEN;
     }
-    boolean isKept = !judgements.isEmpty() && judgements.stream().allMatch(Judgement::isKept);
-    return isKept ? Outcome.KEPT : Outcome.UNDECIDED;
+    boolean passed = !judgements.isEmpty() && judgements.stream().allMatch(Judgement::passed);
+    return passed ? Outcome.KEPT : Outcome.UNDECIDED;
   }
 }

@@ -106,7 +106,7 @@ public final class Series {
   }
 
   /** Whether every run passed. */
-  public boolean isKept() {
+  public boolean passed() {
     return runs.stream().allMatch(run -> run.outcome() == Outcome.KEPT);
   }
 

@@ -49,9 +49,9 @@ public final class Clients {
   }
 
   private static void answerQuestions(List<Workload> workloads) throws IOException {
-    BufferedReader questions =
+    BufferedReader requests =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    while (questions.readLine() != null) {
+    while (requests.readLine() != null) {
       System.out.println(
           workloads.stream()
               .map(workload -> workload.name() + " " + workload.ledger().takeLongestGapMillis())

@@ -60,9 +60,9 @@ public final class LoneDisk {
       System.err.println("usage: trivet chaos lone-disk ROUNDS DIR");
       System.exit(2);
     }
-    Path folder = Files.createDirectories(Path.of(arguments[1]));
+    Path directory = Files.createDirectories(Path.of(arguments[1]));
     List<String> broken;
-    try (Environment environment = Loopback.at(Software.TRIVET, folder, 3, List.of())) {
+    try (Environment environment = Loopback.at(Software.TRIVET, directory, 3, List.of())) {
       String obstacle = environment.obstacle(Set.of(Capability.SHIM));
       if (!obstacle.isEmpty()) {
         System.err.println("cannot stall a disk here: " + obstacle);

@@ -14,7 +14,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,7 +116,7 @@ public final class LostDisks {
   private void removeAndAdmit(NodeProcess node) throws IOException, InterruptedException {
     commands.await(LIMIT, "remove", node.name());
     Waiting.until(node.name() + " ends", LIMIT, () -> !node.isRunning());
-    Folders.deleteTree(node.folder());
+    Directories.deleteTree(node.folder());
     cluster.start(node);
     await(node.name() + " is waiting to join", member -> is(member, node, WAITING));
     commands.await(LIMIT, "add", "--learner", node.name());
@@ -129,7 +129,7 @@ public final class LostDisks {
 
   private void lose(NodeProcess victim) throws IOException, InterruptedException {
     victim.kill();
-    Folders.deleteTree(victim.folder());
+    Directories.deleteTree(victim.folder());
   }
 
   /**

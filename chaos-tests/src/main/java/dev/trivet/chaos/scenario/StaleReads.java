@@ -57,7 +57,7 @@ public final class StaleReads {
   private long judged;
   private volatile boolean isReading;
   private long answered;
-  private long refused;
+  private long rejected;
 
   StaleReads(LocalCluster cluster, Path net) {
     this.cluster = cluster;
@@ -70,9 +70,9 @@ public final class StaleReads {
       System.err.println("usage: trivet chaos stale-reads ROUNDS DIR");
       System.exit(2);
     }
-    Path folder = Files.createDirectories(Path.of(arguments[1]));
+    Path directory = Files.createDirectories(Path.of(arguments[1]));
     List<String> broken;
-    try (LocalCluster cluster = LocalCluster.onHosts(folder, 3, List.of())) {
+    try (LocalCluster cluster = LocalCluster.onHosts(directory, 3, List.of())) {
       cluster.startAll();
       cluster.awaitReady(READY);
       broken =
@@ -95,7 +95,7 @@ public final class StaleReads {
         write(writer);
         read(reader);
         answered = 0;
-        refused = 0;
+        rejected = 0;
         isReading = true;
         Thread reading = Thread.ofVirtual().start(() -> readOn(reader));
         if (isPause) {
@@ -123,7 +123,7 @@ public final class StaleReads {
       }
       System.out.printf(
           "round %d: old leader %s %s; reads there: %d answered, %d refused, %d stale so far%n",
-          round, old.name(), isPause ? "paused" : "cut off", answered, refused, broken.size());
+          round, old.name(), isPause ? "paused" : "cut off", answered, rejected, broken.size());
       cluster.awaitReady(READY);
     }
     if (rounds > 1 && judged == 0) {
@@ -188,7 +188,7 @@ public final class StaleReads {
     if (isAnswered) {
       answered++;
     } else {
-      refused++;
+      rejected++;
     }
     if (!violation.isEmpty()) {
       broken.add(violation);

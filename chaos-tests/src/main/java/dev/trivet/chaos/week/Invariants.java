@@ -7,8 +7,8 @@ import dev.trivet.chaos.check.SetPresence;
 import dev.trivet.chaos.history.History;
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.set.SetAnswer;
 import dev.trivet.chaos.history.set.SetCall;
+import dev.trivet.chaos.history.set.SetResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -43,22 +43,22 @@ final class Invariants {
   }
 
   /** A write that a restore was asked to discard counts as one whose result is unknown. */
-  static List<Operation<SetCall, SetAnswer>> history(
+  static List<Operation<SetCall, SetResponse>> history(
       String target,
       List<Records.Attempt> attempts,
       List<Restores.Discarded> discarded,
       List<Restores.Read> reads) {
-    History<SetCall, SetAnswer> history = new History<>();
+    History<SetCall, SetResponse> history = new History<>();
     for (Records.Attempt attempt : attempts) {
       long end = Math.max(attempt.beginMillis(), attempt.acknowledgedMillis());
       boolean isDiscarded =
           discarded.stream()
               .anyMatch(
                   span -> span.fromMillis() <= end && attempt.beginMillis() <= span.toMillis());
-      Result<SetAnswer> result =
+      Result<SetResponse> result =
           attempt.acknowledgedMillis() == 0 || isDiscarded
               ? new Result.Unknown<>(isDiscarded ? "restored" : "no acknowledgement")
-              : new Result.Answered<>(new SetAnswer.Added());
+              : new Result.Answered<>(new SetResponse.Added());
       history.note(
           new Operation<>(
               0,
@@ -76,7 +76,7 @@ final class Invariants {
               new SetCall.ReadAll(),
               nanos(read.beginMillis()),
               nanos(read.endMillis()),
-              new Result.Answered<>(new SetAnswer.Elements(read.elements()))));
+              new Result.Answered<>(new SetResponse.Elements(read.elements()))));
     }
     return history.operations();
   }
@@ -87,7 +87,7 @@ final class Invariants {
 
   /** It is undecided unless the data was read, and had an acknowledged write. */
   static Judgement presence(
-      String target, List<Operation<SetCall, SetAnswer>> history, boolean wasReadAtTheEnd) {
+      String target, List<Operation<SetCall, SetResponse>> history, boolean wasReadAtTheEnd) {
     Judgement judged = SetPresence.check(history);
     // A read lists thousands of elements.
     List<Finding> findings =
@@ -98,10 +98,10 @@ final class Invariants {
         history.stream()
             .anyMatch(
                 operation ->
-                    operation.result().equals(new Result.Answered<>(new SetAnswer.Added())));
+                    operation.result().equals(new Result.Answered<>(new SetResponse.Added())));
     return new Judgement(
         "writes to " + target,
-        judged.isKept() && !(wasReadAtTheEnd && hasWrite) ? Outcome.UNDECIDED : judged.outcome(),
+        judged.passed() && !(wasReadAtTheEnd && hasWrite) ? Outcome.UNDECIDED : judged.outcome(),
         findings,
         judged.note());
   }

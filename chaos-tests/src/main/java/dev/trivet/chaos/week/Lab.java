@@ -2,10 +2,10 @@ package dev.trivet.chaos.week;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.DockerApi;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package dev.trivet.chaos.week;
 
 import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.set.SetAnswer;
 import dev.trivet.chaos.history.set.SetCall;
+import dev.trivet.chaos.history.set.SetResponse;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ public final class Week {
   public record Report(
       Instant begin,
       List<Done> steps,
-      Map<String, List<Operation<SetCall, SetAnswer>>> histories,
+      Map<String, List<Operation<SetCall, SetResponse>>> histories,
       List<Judgement> judgements,
       List<String> transcript) {}
 
@@ -216,7 +216,7 @@ public final class Week {
   }
 
   private Report report(Instant begin) {
-    Map<String, List<Operation<SetCall, SetAnswer>>> histories = new LinkedHashMap<>();
+    Map<String, List<Operation<SetCall, SetResponse>>> histories = new LinkedHashMap<>();
     List<Judgement> judgements = new ArrayList<>();
     for (String target :
         Stream.concat(App.WITH_DATA.stream().map(App::stack), Stream.of(Records.S3)).toList()) {

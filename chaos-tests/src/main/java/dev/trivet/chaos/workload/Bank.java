@@ -6,8 +6,8 @@ import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.bank.BankAnswer;
 import dev.trivet.chaos.history.bank.BankCall;
+import dev.trivet.chaos.history.bank.BankResponse;
 import dev.trivet.client.Compares;
 import dev.trivet.client.Operations;
 import dev.trivet.client.TrivetClient;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * Moves money between accounts. Guarantee: a read of all accounts, at any node, finds the initial
  * total and no negative balance.
  */
-public final class Bank extends Noted<BankCall, BankAnswer> {
+public final class Bank extends RecordedWorkload<BankCall, BankResponse> {
   private static final int CLIENTS = 6;
   private static final int ACCOUNTS = 6;
   private static final long EACH = 100;
@@ -37,7 +37,7 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
 
   @Override
   public void start() throws InterruptedException {
-    try (TrivetClient client = Crew.connect(endpoints)) {
+    try (TrivetClient client = WorkloadClients.connect(endpoints)) {
       Waiting.untilAnswered("accounts", () -> open(client));
     }
     crew.start("bank", endpoints, CLIENTS, seed, PAUSE_MILLIS, this::turn);
@@ -52,7 +52,7 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
     var _ = opening.commit();
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     int from = client.random().nextInt(ACCOUNTS);
     BankCall call =
         client.random().nextInt(3) == 0
@@ -62,10 +62,10 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
                 account((from + 1 + client.random().nextInt(ACCOUNTS - 1)) % ACCOUNTS),
                 1 + client.random().nextLong(MOST));
     return calls.make(client, call, () -> ask(client.connection(), call))
-        instanceof Result.Answered<BankAnswer>;
+        instanceof Result.Answered<BankResponse>;
   }
 
-  private Result<BankAnswer> ask(TrivetClient client, BankCall call) {
+  private Result<BankResponse> ask(TrivetClient client, BankCall call) {
     Map<String, KeyValue> found =
         client.keys().prefix(prefix, ACCOUNTS).getKvsList().stream()
             .collect(
@@ -74,7 +74,7 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
     return switch (call) {
       case BankCall.ReadAll _ ->
           new Result.Answered<>(
-              new BankAnswer.Balances(
+              new BankResponse.Balances(
                   found.entrySet().stream()
                       .collect(
                           Collectors.toMap(Map.Entry::getKey, entry -> money(entry.getValue())))));
@@ -83,7 +83,7 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
     };
   }
 
-  private static Result<BankAnswer> transfer(
+  private static Result<BankResponse> transfer(
       TrivetClient client, KeyValue from, KeyValue to, long amount) {
     if (money(from) < amount) {
       return new Result.Refused<>("there is not enough");
@@ -99,7 +99,7 @@ public final class Bank extends Noted<BankCall, BankAnswer> {
             .commit()
             .getSucceeded();
     return isDone
-        ? new Result.Answered<>(new BankAnswer.Transferred())
+        ? new Result.Answered<>(new BankResponse.Transferred())
         : new Result.Refused<>("another one wrote meanwhile");
   }
 

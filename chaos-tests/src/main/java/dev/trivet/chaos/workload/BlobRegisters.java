@@ -2,8 +2,8 @@ package dev.trivet.chaos.workload;
 
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.Waiting;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -46,13 +46,13 @@ final class BlobRegisters implements RegisterStore {
   }
 
   @Override
-  public RegisterAnswer ask(Crew.Client caller, RegisterCall call) {
+  public RegisterResponse ask(WorkloadClients.Client caller, RegisterCall call) {
     TrivetClient client = caller.connection();
     return switch (call) {
       case RegisterCall.Get(String key) -> read(client, key);
       case RegisterCall.Put(String key, String value) -> {
         put(client, key, value, Precondition.getDefaultInstance());
-        yield new RegisterAnswer.Done(0);
+        yield new RegisterResponse.Done(0);
       }
       case RegisterCall.Create(String key, String value) ->
           swap(client, key, value, Precondition.newBuilder().setMustBeAbsent(true).build());
@@ -69,7 +69,7 @@ final class BlobRegisters implements RegisterStore {
                   client.blobs().delete(BUCKET, key);
                   return true;
                 });
-        yield new RegisterAnswer.Deleted(deleted.isPresent(), 0);
+        yield new RegisterResponse.Deleted(deleted.isPresent(), 0);
       }
     };
   }
@@ -79,10 +79,10 @@ final class BlobRegisters implements RegisterStore {
     return false;
   }
 
-  private RegisterAnswer read(TrivetClient client, String key) {
+  private RegisterResponse read(TrivetClient client, String key) {
     return found(() -> value(client, key))
-        .<RegisterAnswer>map(value -> new RegisterAnswer.Value(value, 0, 0))
-        .orElseGet(() -> new RegisterAnswer.Absent(0));
+        .<RegisterResponse>map(value -> new RegisterResponse.Value(value, 0, 0))
+        .orElseGet(() -> new RegisterResponse.Absent(0));
   }
 
   /**
@@ -116,14 +116,14 @@ final class BlobRegisters implements RegisterStore {
     values.put(manifest.getVersion(), value);
   }
 
-  private RegisterAnswer swap(
+  private RegisterResponse swap(
       TrivetClient client, String key, String value, Precondition precondition) {
     try {
       put(client, key, value, precondition);
-      return new RegisterAnswer.Swapped(true, 0);
+      return new RegisterResponse.Swapped(true, 0);
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.PRECONDITION_FAILED) {
-        return new RegisterAnswer.Swapped(false, 0);
+        return new RegisterResponse.Swapped(false, 0);
       }
       throw e;
     }

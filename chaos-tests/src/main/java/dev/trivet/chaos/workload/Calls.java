@@ -32,12 +32,13 @@ final class Calls<C, R> {
   }
 
   /** Makes a call and notes it. */
-  Result<R> make(Crew.Client by, C call, Question<R> question) throws InterruptedException {
+  Result<R> make(WorkloadClients.Client by, C call, Question<R> request)
+      throws InterruptedException {
     long begin = System.nanoTime();
     Result<R> result;
     String damage = "";
     try {
-      result = question.ask();
+      result = request.ask();
     } catch (TrivetException e) {
       result = graded(e.code());
       // A node that rejects a read of damaged bytes is correct, and its error is the cause. Without
@@ -86,15 +87,15 @@ final class Calls<C, R> {
    */
   Vacuity.Effort effort(String workload, long least, double leastShare) {
     long answered = 0;
-    long refused = 0;
+    long rejected = 0;
     long unknown = 0;
     for (Operation<C, R> operation : operations()) {
       switch (operation.result()) {
         case Result.Answered<R> _ -> answered++;
-        case Result.Refused<R> _ -> refused++;
+        case Result.Refused<R> _ -> rejected++;
         case Result.Unknown<R> _ -> unknown++;
       }
     }
-    return new Vacuity.Effort(workload, answered, refused, unknown, least, leastShare);
+    return new Vacuity.Effort(workload, answered, rejected, unknown, least, leastShare);
   }
 }

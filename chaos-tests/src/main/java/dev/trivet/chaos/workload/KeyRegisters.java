@@ -1,8 +1,8 @@
 package dev.trivet.chaos.workload;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import dev.trivet.client.Compares;
 import dev.trivet.client.Operations;
 import dev.trivet.client.TrivetClient;
@@ -21,13 +21,13 @@ final class KeyRegisters implements RegisterStore {
   }
 
   @Override
-  public RegisterAnswer ask(Crew.Client caller, RegisterCall call) {
+  public RegisterResponse ask(WorkloadClients.Client caller, RegisterCall call) {
     TrivetClient client = caller.connection();
     ByteString key = ByteString.copyFromUtf8(call.key());
     return switch (call) {
       case RegisterCall.Get _ -> read(client, key);
       case RegisterCall.Put(_, String value) ->
-          new RegisterAnswer.Done(
+          new RegisterResponse.Done(
               client.keys().put(key, ByteString.copyFromUtf8(value)).getHeader().getRevision());
       case RegisterCall.Create(_, String value) ->
           swapped(
@@ -47,7 +47,7 @@ final class KeyRegisters implements RegisterStore {
                   .commit());
       case RegisterCall.Delete _ -> {
         DeleteRangeResponse deleted = client.keys().delete(key);
-        yield new RegisterAnswer.Deleted(
+        yield new RegisterResponse.Deleted(
             deleted.getDeleted() > 0, deleted.getHeader().getRevision());
       }
     };
@@ -65,18 +65,18 @@ final class KeyRegisters implements RegisterStore {
         .build();
   }
 
-  private RegisterAnswer read(TrivetClient client, ByteString key) {
+  private RegisterResponse read(TrivetClient client, ByteString key) {
     RangeResponse found = client.keys().range(question(key, reads));
     long revision = found.getHeader().getRevision();
     if (found.getKvsCount() == 0) {
-      return new RegisterAnswer.Absent(revision);
+      return new RegisterResponse.Absent(revision);
     }
     KeyValue pair = found.getKvs(0);
-    return new RegisterAnswer.Value(
+    return new RegisterResponse.Value(
         pair.getValue().toStringUtf8(), pair.getModRevision(), revision);
   }
 
-  private static RegisterAnswer swapped(TxnResponse done) {
-    return new RegisterAnswer.Swapped(done.getSucceeded(), done.getHeader().getRevision());
+  private static RegisterResponse swapped(TxnResponse done) {
+    return new RegisterResponse.Swapped(done.getSucceeded(), done.getHeader().getRevision());
   }
 }

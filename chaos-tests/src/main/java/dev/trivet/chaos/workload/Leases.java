@@ -6,8 +6,8 @@ import dev.trivet.chaos.check.LeaseTimes;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.lease.LeaseAnswer;
 import dev.trivet.chaos.history.lease.LeaseCall;
+import dev.trivet.chaos.history.lease.LeaseResult;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -32,7 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Grants leases, renews them for a while, abandons them, and reads their keys. Guarantee: a key
  * lives as long as its lease's TTL, and not much longer.
  */
-public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
+public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
   private static final int CLIENTS = 4;
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(4);
   private static final long CALL_SECONDS = 3;
@@ -45,7 +45,7 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
   private static final long LEASES_PER_MILLI = 1_000;
 
   /** How long an unresponsive node is retried at the end, given that it served before. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * A lease lives for seconds but a rejected grant is instant, so those add up without a leader.
@@ -82,7 +82,7 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
     crew.start("leases", endpoints, CLIENTS, seed, PAUSE_MILLIS, this::turn);
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     long lease = ids.incrementAndGet();
     String key = "leases/" + lease;
     if (!isAnswered(client, new LeaseCall.Grant(lease))
@@ -102,33 +102,34 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
       Thread.sleep(LOOK_MILLIS);
       LeaseCall look = new LeaseCall.Look(lease, key);
       if (calls.make(client, look, () -> ask(client.connection(), look))
-          instanceof Result.Answered<LeaseAnswer>(LeaseAnswer.Gone _)) {
+          instanceof Result.Answered<LeaseResult>(LeaseResult.Gone _)) {
         break;
       }
     }
     return true;
   }
 
-  private boolean isAnswered(Crew.Client client, LeaseCall call) throws InterruptedException {
+  private boolean isAnswered(WorkloadClients.Client client, LeaseCall call)
+      throws InterruptedException {
     return calls.make(client, call, () -> ask(client.connection(), call))
-        instanceof Result.Answered<LeaseAnswer>;
+        instanceof Result.Answered<LeaseResult>;
   }
 
-  private Result<LeaseAnswer> ask(TrivetClient client, LeaseCall call) throws InterruptedException {
+  private Result<LeaseResult> ask(TrivetClient client, LeaseCall call) throws InterruptedException {
     try {
       return new Result.Answered<>(answer(client, call));
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode() == Status.Code.NOT_FOUND
-          ? new Result.Answered<>(new LeaseAnswer.Ended())
+          ? new Result.Answered<>(new LeaseResult.Ended())
           : new Result.Unknown<>(String.valueOf(e.getStatus()));
     } catch (TrivetException e) {
       return e.code() == ErrorCode.LEASE_NOT_FOUND
-          ? new Result.Answered<>(new LeaseAnswer.Ended())
+          ? new Result.Answered<>(new LeaseResult.Ended())
           : Calls.graded(e.code());
     }
   }
 
-  private LeaseAnswer answer(TrivetClient client, LeaseCall call) throws InterruptedException {
+  private LeaseResult answer(TrivetClient client, LeaseCall call) throws InterruptedException {
     LeaseGrpc.LeaseBlockingStub leases =
         LeaseGrpc.newBlockingStub(client.channel())
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
@@ -152,21 +153,21 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
                         .setKey(ByteString.copyFromUtf8(key))
                         .setLease(lease)
                         .build());
-        yield new LeaseAnswer.Attached();
+        yield new LeaseResult.Attached();
       }
       case LeaseCall.Look(_, String key) ->
           client.keys().get(ByteString.copyFromUtf8(key)).isPresent()
-              ? new LeaseAnswer.There()
-              : new LeaseAnswer.Gone();
+              ? new LeaseResult.There()
+              : new LeaseResult.Gone();
       case LeaseCall.Revoke(long lease) -> {
         var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-        yield new LeaseAnswer.Ended();
+        yield new LeaseResult.Ended();
       }
     };
   }
 
   /** Renews once, without the long-lived stream that a keep-alive would use. */
-  private static LeaseAnswer renew(TrivetClient client, long lease) throws InterruptedException {
+  private static LeaseResult renew(TrivetClient client, long lease) throws InterruptedException {
     BlockingClientCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream =
         LeaseGrpc.newBlockingV2Stub(client.channel()).leaseKeepAlive();
     try {
@@ -179,7 +180,7 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
       if (answer == null) {
         throw ErrorCode.OUTCOME_UNKNOWN.exception("the stream ended before its answer");
       }
-      return answer.getTTL() <= 0 ? new LeaseAnswer.Ended() : alive(answer.getTTL());
+      return answer.getTTL() <= 0 ? new LeaseResult.Ended() : alive(answer.getTTL());
     } catch (TimeoutException | StatusException e) {
       throw ErrorCode.OUTCOME_UNKNOWN.exception("no answer: " + e.getMessage(), e);
     } finally {
@@ -187,8 +188,8 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
     }
   }
 
-  private static LeaseAnswer alive(long seconds) {
-    return new LeaseAnswer.Alive(Duration.ofSeconds(seconds));
+  private static LeaseResult alive(long seconds) {
+    return new LeaseResult.Alive(Duration.ofSeconds(seconds));
   }
 
   @Override
@@ -203,12 +204,13 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
    */
   @Override
   public List<Judgement> judge() throws InterruptedException {
-    List<Operation<LeaseCall, LeaseAnswer>> worked = calls.operations();
+    List<Operation<LeaseCall, LeaseResult>> worked = calls.operations();
     long left = LeaseTimes.allOverNanos(worked, stopNanos, allowance) - System.nanoTime();
     Thread.sleep(Duration.ofNanos(Math.max(0, left)).plusMillis(1));
     try (TrivetClient connection = Clusters.connect(endpoints)) {
-      Crew.Client last = new Crew.Client(CLIENTS, "all", connection, new Random(seed));
-      for (Operation<LeaseCall, LeaseAnswer> operation : worked) {
+      WorkloadClients.Client last =
+          new WorkloadClients.Client(CLIENTS, "all", connection, new Random(seed));
+      for (Operation<LeaseCall, LeaseResult> operation : worked) {
         if (operation.call() instanceof LeaseCall.Attach(long lease, String key)) {
           lookAgain(last, new LeaseCall.Look(lease, key));
         }
@@ -217,8 +219,9 @@ public final class Leases extends Noted<LeaseCall, LeaseAnswer> {
     return List.of(LeaseTimes.check(calls.operations(), stopNanos, allowance));
   }
 
-  private void lookAgain(Crew.Client client, LeaseCall.Look look) throws InterruptedException {
-    long end = System.nanoTime() + PATIENCE.toNanos();
+  private void lookAgain(WorkloadClients.Client client, LeaseCall.Look look)
+      throws InterruptedException {
+    long end = System.nanoTime() + TIMEOUT.toNanos();
     while (!isAnswered(client, look)) {
       if (System.nanoTime() > end) {
         throw new IllegalStateException("'" + look.key() + "' cannot be read at the end");

@@ -8,7 +8,7 @@ import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
 import dev.trivet.chaos.history.list.Step;
 import dev.trivet.chaos.history.list.Transaction;
-import dev.trivet.chaos.history.list.TransactionAnswer;
+import dev.trivet.chaos.history.list.TransactionResponse;
 import dev.trivet.client.Compares;
 import dev.trivet.client.Operations;
 import dev.trivet.client.Query;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * <p>Guarantee: there is one order of the transactions that agrees with real time and with all
  * reads.
  */
-public final class Lists extends Noted<Transaction, TransactionAnswer> {
+public final class Lists extends RecordedWorkload<Transaction, TransactionResponse> {
   private static final int CLIENTS = 6;
   private static final int LISTS = 4;
   private static final int MOST_STEPS = 4;
@@ -52,7 +52,7 @@ public final class Lists extends Noted<Transaction, TransactionAnswer> {
     crew.start("lists", endpoints, CLIENTS, seed, PAUSE_MILLIS, this::turn);
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     long generation = turns.getAndIncrement() / TURNS_OF_LIST;
     List<Step> steps = new ArrayList<>();
     int count = 1 + client.random().nextInt(MOST_STEPS);
@@ -65,13 +65,13 @@ public final class Lists extends Noted<Transaction, TransactionAnswer> {
     }
     Transaction transaction = new Transaction(steps);
     return calls.make(client, transaction, () -> ask(client.connection(), transaction))
-        instanceof Result.Answered<TransactionAnswer>;
+        instanceof Result.Answered<TransactionResponse>;
   }
 
   /** A list as it is before the transaction, and the revision that must not change. */
   private record Found(List<Long> elements, long modRevision) {}
 
-  private static Result<TransactionAnswer> ask(TrivetClient client, Transaction transaction) {
+  private static Result<TransactionResponse> ask(TrivetClient client, Transaction transaction) {
     List<String> names = transaction.steps().stream().map(Step::list).distinct().toList();
     TxnResponse read =
         client.keys().txn().then(names.stream().map(Lists::get).toArray(RequestOp[]::new)).commit();
@@ -92,7 +92,7 @@ public final class Lists extends Noted<Transaction, TransactionAnswer> {
     }
     if (now.isEmpty()) {
       // Only read, in one transaction: there is nothing to write.
-      return new Result.Answered<>(new TransactionAnswer(reads, read.getHeader().getRevision()));
+      return new Result.Answered<>(new TransactionResponse(reads, read.getHeader().getRevision()));
     }
     var write = client.keys().txn();
     found.forEach(
@@ -100,7 +100,7 @@ public final class Lists extends Noted<Transaction, TransactionAnswer> {
     now.forEach((name, list) -> write.then(Operations.put(bytes(name), bytes(text(list)))));
     TxnResponse written = write.commit();
     return written.getSucceeded()
-        ? new Result.Answered<>(new TransactionAnswer(reads, written.getHeader().getRevision()))
+        ? new Result.Answered<>(new TransactionResponse(reads, written.getHeader().getRevision()))
         : new Result.Refused<>("another one wrote meanwhile");
   }
 
@@ -112,11 +112,11 @@ public final class Lists extends Noted<Transaction, TransactionAnswer> {
     return found.getOrDefault(name, new Found(List.of(), 0));
   }
 
-  private static Found parse(ResponseOp answer) {
-    if (answer.getResponseRange().getKvsCount() == 0) {
+  private static Found parse(ResponseOp response) {
+    if (response.getResponseRange().getKvsCount() == 0) {
       return new Found(List.of(), 0);
     }
-    KeyValue pair = answer.getResponseRange().getKvs(0);
+    KeyValue pair = response.getResponseRange().getKvs(0);
     List<Long> elements =
         Stream.of(pair.getValue().toStringUtf8().split(" ", -1)).map(Long::valueOf).toList();
     return new Found(elements, pair.getModRevision());

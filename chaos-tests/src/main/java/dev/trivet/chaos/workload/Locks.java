@@ -5,8 +5,8 @@ import dev.trivet.chaos.check.Fencing;
 import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.lock.LockAnswer;
 import dev.trivet.chaos.history.lock.LockCall;
+import dev.trivet.chaos.history.lock.LockResponse;
 import dev.trivet.client.Operations;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * Clients that briefly hold a lock or leadership and write under its guard. Guarantee: later
  * holders have higher tokens, and no guarded write succeeds once another client holds it.
  */
-public final class Locks extends Noted<LockCall, LockAnswer> {
+public final class Locks extends RecordedWorkload<LockCall, LockResponse> {
   /** One of them for each of three nodes. */
   private static final int CLIENTS = 6;
 
@@ -39,7 +39,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
   private static final int ONE_ROBBED_IN = 5;
 
   private static final Duration TTL = Duration.ofSeconds(2);
-  private static final Duration PATIENCE = Duration.ofSeconds(6);
+  private static final Duration TIMEOUT = Duration.ofSeconds(6);
   private static final long PAUSE_MILLIS = 30;
   private static final Floor FLOOR = new Floor(20, 0.1);
 
@@ -68,7 +68,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
     return new Locks(
         "locks",
         (client, what) -> {
-          var held = new Lock(client, what, TTL).acquire(PATIENCE);
+          var held = new Lock(client, what, TTL).acquire(TIMEOUT);
           return new Holding(held.token(), held.guard(), held::close);
         },
         endpoints,
@@ -82,7 +82,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
         (client, what) -> {
           var leading =
               new Election(client, what, TTL)
-                  .campaign(ByteString.copyFromUtf8("candidate"), PATIENCE);
+                  .campaign(ByteString.copyFromUtf8("candidate"), TIMEOUT);
           return new Holding(leading.token(), leading.guard(), leading::close);
         },
         endpoints,
@@ -94,10 +94,10 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
     crew.start(name(), endpoints, CLIENTS, seed, PAUSE_MILLIS, this::turn);
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     String lock = "%s/%d".formatted(names, client.random().nextInt(LOCKS));
     AtomicReference<Holding> got = new AtomicReference<>();
-    Result<LockAnswer> acquired =
+    Result<LockResponse> acquired =
         calls.make(
             client,
             new LockCall.Acquire(lock),
@@ -105,13 +105,13 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
               try {
                 Holding holding = kind.acquire(client.connection(), lock);
                 got.set(holding);
-                return new Result.Answered<>(new LockAnswer.Held(holding.token()));
+                return new Result.Answered<>(new LockResponse.Held(holding.token()));
               } catch (TimeoutException _) {
                 return new Result.Unknown<>("its turn did not come");
               }
             });
     Holding holding = got.get();
-    if (holding == null || !(acquired instanceof Result.Answered<LockAnswer>)) {
+    if (holding == null || !(acquired instanceof Result.Answered<LockResponse>)) {
       return false;
     }
     int writes = 1 + client.random().nextInt(WRITES);
@@ -136,7 +136,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
             new LockCall.Release(lock, holding.token()),
             () -> {
               holding.release().run();
-              return new Result.Answered<>(new LockAnswer.Released());
+              return new Result.Answered<>(new LockResponse.Released());
             });
     return true;
   }
@@ -150,7 +150,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
     }
   }
 
-  private static Result<LockAnswer> write(TrivetClient client, String lock, Holding holding) {
+  private static Result<LockResponse> write(TrivetClient client, String lock, Holding holding) {
     TxnResponse done =
         client
             .keys()
@@ -162,7 +162,7 @@ public final class Locks extends Noted<LockCall, LockAnswer> {
                     ByteString.copyFromUtf8(Long.toString(holding.token()))))
             .commit();
     return done.getSucceeded()
-        ? new Result.Answered<>(new LockAnswer.Written(done.getHeader().getRevision()))
+        ? new Result.Answered<>(new LockResponse.Written(done.getHeader().getRevision()))
         : new Result.Refused<>("the lock is lost");
   }
 

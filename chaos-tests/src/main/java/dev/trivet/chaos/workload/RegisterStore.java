@@ -1,7 +1,7 @@
 package dev.trivet.chaos.workload;
 
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import dev.trivet.errors.TrivetException;
 import java.util.List;
 
@@ -17,7 +17,7 @@ interface RegisterStore {
    *
    * @throws TrivetException as our client does
    */
-  RegisterAnswer ask(Crew.Client client, RegisterCall call);
+  RegisterResponse ask(WorkloadClients.Client client, RegisterCall call);
 
   /** Whether its responses include the store's revision. */
   boolean tellsRevisions();

@@ -6,8 +6,8 @@ import dev.trivet.chaos.check.RegisterModel;
 import dev.trivet.chaos.check.RevisionOrder;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>A key is retired after a few hundred calls, because checking a long history of one key with
  * unknown outcomes takes too long.
  */
-public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
+public final class Registers extends RecordedWorkload<RegisterCall, RegisterResponse> {
   private static final int KEYS = 3;
   private static final int CALLS_OF_KEY = 150;
   private static final long READER_PAUSE_MILLIS = 50;
@@ -115,30 +115,31 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
     }
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     return make(client, choose(client));
   }
 
-  private boolean read(Crew.Client client) throws InterruptedException {
+  private boolean read(WorkloadClients.Client client) throws InterruptedException {
     return make(client, new RegisterCall.Get(nextKey(client)));
   }
 
-  private boolean make(Crew.Client client, RegisterCall call) throws InterruptedException {
-    Result<RegisterAnswer> result =
+  private boolean make(WorkloadClients.Client client, RegisterCall call)
+      throws InterruptedException {
+    Result<RegisterResponse> result =
         calls.make(client, call, () -> new Result.Answered<>(store.ask(client, call)));
-    if (result instanceof Result.Answered<RegisterAnswer>(RegisterAnswer answer)) {
-      remember(call, answer);
+    if (result instanceof Result.Answered<RegisterResponse>(RegisterResponse response)) {
+      remember(call, response);
       return true;
     }
     return false;
   }
 
-  private String nextKey(Crew.Client client) {
+  private String nextKey(WorkloadClients.Client client) {
     long turn = turns.getAndIncrement();
     return "%s/%d/%d".formatted(names, turn / (KEYS * CALLS_OF_KEY), client.random().nextInt(KEYS));
   }
 
-  private RegisterCall choose(Crew.Client client) {
+  private RegisterCall choose(WorkloadClients.Client client) {
     String key = nextKey(client);
     String value = client.number() + "-" + values.incrementAndGet();
     int choice = client.random().nextInt(100);
@@ -157,11 +158,11 @@ public final class Registers extends Noted<RegisterCall, RegisterAnswer> {
     return new RegisterCall.Delete(key);
   }
 
-  private void remember(RegisterCall call, RegisterAnswer answer) {
-    switch (answer) {
-      case RegisterAnswer.Value(String value, _, _) -> seen.put(call.key(), value);
-      case RegisterAnswer.Absent _, RegisterAnswer.Deleted _ -> seen.remove(call.key());
-      case RegisterAnswer.Done _, RegisterAnswer.Swapped _ -> {
+  private void remember(RegisterCall call, RegisterResponse response) {
+    switch (response) {
+      case RegisterResponse.Value(String value, _, _) -> seen.put(call.key(), value);
+      case RegisterResponse.Absent _, RegisterResponse.Deleted _ -> seen.remove(call.key());
+      case RegisterResponse.Done _, RegisterResponse.Swapped _ -> {
         // What is there now is learnt by the next read.
       }
     }

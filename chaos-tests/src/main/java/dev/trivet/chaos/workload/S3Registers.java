@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.environment.Waiting;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKey;
@@ -64,7 +64,7 @@ final class S3Registers implements RegisterStore {
   }
 
   @Override
-  public RegisterAnswer ask(Crew.Client client, RegisterCall call) {
+  public RegisterResponse ask(WorkloadClients.Client client, RegisterCall call) {
     int node = client.number() / 2 + moves.getOrDefault(client.number(), 0);
     S3Endpoint endpoint = s3Endpoints.get(node % s3Endpoints.size());
     try (S3Connection s3 = new S3Connection(endpoint, Objects.requireNonNull(signer), TIMEOUT)) {
@@ -92,11 +92,11 @@ final class S3Registers implements RegisterStore {
     return false;
   }
 
-  private static RegisterAnswer get(S3Connection s3, String object) throws IOException {
+  private static RegisterResponse get(S3Connection s3, String object) throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     Response response = s3.send(Request.of("GET", object), body);
     if (isAbsent(response)) {
-      return new RegisterAnswer.Absent(0);
+      return new RegisterResponse.Absent(0);
     }
     requireSuccess(response);
     String value = body.toString(UTF_8).split("\n", 2)[0];
@@ -105,7 +105,7 @@ final class S3Registers implements RegisterStore {
       throw ErrorCode.DATA_CORRUPT.exception(
           object + " has a content or ETag that was never written");
     }
-    return new RegisterAnswer.Value(value, 0, 0);
+    return new RegisterResponse.Value(value, 0, 0);
   }
 
   private static Response put(
@@ -115,18 +115,18 @@ final class S3Registers implements RegisterStore {
     return s3.send(request, OutputStream.nullOutputStream());
   }
 
-  private static RegisterAnswer done(Response response) throws IOException {
+  private static RegisterResponse done(Response response) throws IOException {
     requireSuccess(response);
-    return new RegisterAnswer.Done(0);
+    return new RegisterResponse.Done(0);
   }
 
   /** If-Match on an absent object fails with NoSuchKey, not with PreconditionFailed. */
-  private static RegisterAnswer swapped(Response response) throws IOException {
+  private static RegisterResponse swapped(Response response) throws IOException {
     if (response.status() == 412 || isAbsent(response)) {
-      return new RegisterAnswer.Swapped(false, 0);
+      return new RegisterResponse.Swapped(false, 0);
     }
     requireSuccess(response);
-    return new RegisterAnswer.Swapped(true, 0);
+    return new RegisterResponse.Swapped(true, 0);
   }
 
   private static boolean isAbsent(Response response) {

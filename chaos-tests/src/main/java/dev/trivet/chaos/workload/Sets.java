@@ -5,8 +5,8 @@ import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.check.SetPresence;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.set.SetAnswer;
 import dev.trivet.chaos.history.set.SetCall;
+import dev.trivet.chaos.history.set.SetResponse;
 import dev.trivet.client.Query;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.etcd.KeyValue;
@@ -21,32 +21,32 @@ import java.util.concurrent.atomic.AtomicLong;
  * an acknowledged element is found by every later read, at any node. An element that the client
  * retried after a lost response was added once.
  */
-public final class Sets extends Noted<SetCall, SetAnswer> {
+public final class Sets extends RecordedWorkload<SetCall, SetResponse> {
   private static final int CLIENTS = 4;
   private static final int ONE_READ_IN = 60;
   private static final int PAGE = 500;
 
   /** How long an unresponsive node is retried. It served before, or has exited permanently. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final long PAUSE_MILLIS = 20;
   private static final long RETRY_MILLIS = 500;
   private static final Floor FLOOR = new Floor(50, 0.3);
 
   private final ByteString prefix = ByteString.copyFromUtf8(Clusters.unusedName("set") + "/");
-  private final Duration patience;
+  private final Duration timeout;
   private final AtomicLong elements = new AtomicLong();
 
   public Sets(List<String> endpoints, long seed) {
-    this(endpoints, seed, PATIENCE);
+    this(endpoints, seed, TIMEOUT);
   }
 
   /**
-   * @param patience the timeout for each node's final read
+   * @param timeout the timeout for each node's final read
    */
-  Sets(List<String> endpoints, long seed, Duration patience) {
+  Sets(List<String> endpoints, long seed, Duration timeout) {
     super("sets", endpoints, seed, FLOOR);
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   @Override
@@ -54,7 +54,7 @@ public final class Sets extends Noted<SetCall, SetAnswer> {
     crew.start("sets", endpoints, CLIENTS, seed, PAUSE_MILLIS, this::turn);
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     SetCall call =
         client.random().nextInt(ONE_READ_IN) == 0
             ? new SetCall.ReadAll()
@@ -62,21 +62,21 @@ public final class Sets extends Noted<SetCall, SetAnswer> {
     return make(client, call);
   }
 
-  private boolean make(Crew.Client client, SetCall call) throws InterruptedException {
+  private boolean make(WorkloadClients.Client client, SetCall call) throws InterruptedException {
     return calls.make(client, call, () -> new Result.Answered<>(ask(client.connection(), call)))
-        instanceof Result.Answered<SetAnswer>;
+        instanceof Result.Answered<SetResponse>;
   }
 
-  private SetAnswer ask(TrivetClient client, SetCall call) {
+  private SetResponse ask(TrivetClient client, SetCall call) {
     return switch (call) {
       case SetCall.Add(String element) -> {
         var _ =
             client.keys().put(prefix.concat(ByteString.copyFromUtf8(element)), ByteString.EMPTY);
-        yield new SetAnswer.Added();
+        yield new SetResponse.Added();
       }
       case SetCall.ReadAll _ -> {
         List<KeyValue> pairs = client.keys().stream(Query.prefix(prefix), PAGE).toList();
-        yield new SetAnswer.Elements(
+        yield new SetResponse.Elements(
             pairs.stream().map(this::element).toList(),
             pairs.stream().filter(pair -> pair.getVersion() > 1).map(this::element).toList());
       }
@@ -98,8 +98,9 @@ public final class Sets extends Noted<SetCall, SetAnswer> {
     for (int i = 0; i < endpoints.size(); i++) {
       String endpoint = endpoints.get(i);
       try (TrivetClient client = Clusters.connect(List.of(endpoint))) {
-        Crew.Client last = new Crew.Client(CLIENTS + i, endpoint, client, new Random(seed));
-        long end = System.nanoTime() + patience.toNanos();
+        WorkloadClients.Client last =
+            new WorkloadClients.Client(CLIENTS + i, endpoint, client, new Random(seed));
+        long end = System.nanoTime() + timeout.toNanos();
         boolean isRead = make(last, new SetCall.ReadAll());
         while (!isRead && System.nanoTime() < end) {
           Thread.sleep(RETRY_MILLIS);
@@ -111,7 +112,7 @@ public final class Sets extends Noted<SetCall, SetAnswer> {
       }
     }
     Judgement judgement = SetPresence.check(calls.operations());
-    if (judgement.isKept() && !silent.isEmpty()) {
+    if (judgement.passed() && !silent.isEmpty()) {
       throw new IllegalStateException(silent + " cannot be read at the end");
     }
     return List.of(judgement);

@@ -33,7 +33,7 @@ final class Watcher implements AutoCloseable {
   Watcher(String name, List<String> endpoints, String prefix, Revisions revisions) {
     this.name = name;
     this.prefix = prefix;
-    this.client = Crew.connect(endpoints);
+    this.client = WorkloadClients.connect(endpoints);
     this.revisions = revisions;
     begin();
   }
@@ -54,8 +54,8 @@ final class Watcher implements AutoCloseable {
   }
 
   private synchronized void ended(WatchLog log, Throwable thrown) {
-    if (thrown instanceof TrivetException refusal
-        && refusal.code() == ErrorCode.COMPACTED
+    if (thrown instanceof TrivetException rejection
+        && rejection.code() == ErrorCode.COMPACTED
         && log.isCompacted()) {
       begin();
     } else {

@@ -28,7 +28,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * alone. History is compacted meanwhile. Guarantee: each watch sees every change from its start,
  * once and in order, and each revision completely.
  */
-public final class Watches extends Noted<Write, Written> {
+public final class Watches extends RecordedWorkload<Write, Written> {
   private static final int CLIENTS = 4;
   private static final int KEYS = 12;
   private static final int MOST_CHANGES = 3;
@@ -40,7 +40,7 @@ public final class Watches extends Noted<Write, Written> {
   private static final long PAUSE_MILLIS = 20;
 
   /** How long the last write may take. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** How long each watch may take to receive it. */
   private static final Duration CATCH_UP = Duration.ofSeconds(30);
@@ -78,12 +78,12 @@ public final class Watches extends Noted<Write, Written> {
     try (TrivetClient client = Clusters.connect(endpoints)) {
       return Waiting.untilPresent(
           "the store's revision",
-          PATIENCE,
+          TIMEOUT,
           () -> Optional.of(client.keys().range(any).getHeader().getRevision()));
     }
   }
 
-  private boolean turn(Crew.Client client) throws InterruptedException {
+  private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     if (client.random().nextInt(ONE_COMPACTION_IN) == 0) {
       revisions.compact(client.connection());
     }
@@ -118,8 +118,8 @@ public final class Watches extends Noted<Write, Written> {
     TxnResponse done = client.keys().txn().then(operations).commit();
     List<Change> made = new ArrayList<>();
     for (int i = 0; i < write.changes().size(); i++) {
-      ResponseOp answer = done.getResponses(i);
-      if (answer.hasResponsePut() || answer.getResponseDeleteRange().getDeleted() > 0) {
+      ResponseOp response = done.getResponses(i);
+      if (response.hasResponsePut() || response.getResponseDeleteRange().getDeleted() > 0) {
         made.add(write.changes().get(i));
       }
     }
@@ -149,9 +149,10 @@ public final class Watches extends Noted<Write, Written> {
       all.add(new Change.Put(prefix + i, "last"));
     }
     Write write = new Write(all);
-    long end = System.nanoTime() + PATIENCE.toNanos();
+    long end = System.nanoTime() + TIMEOUT.toNanos();
     try (TrivetClient client = Clusters.connect(endpoints)) {
-      Crew.Client last = new Crew.Client(CLIENTS, "all", client, new Random(seed));
+      WorkloadClients.Client last =
+          new WorkloadClients.Client(CLIENTS, "all", client, new Random(seed));
       while (System.nanoTime() < end) {
         if (calls.make(last, write, () -> new Result.Answered<>(ask(client, write)))
             instanceof Result.Answered<Written>(Written(long revision, _))) {
@@ -166,7 +167,7 @@ public final class Watches extends Noted<Write, Written> {
   @Override
   public List<Judgement> judge() {
     Judgement judgement = WatchOrder.check(streams, calls.operations());
-    if (endRevision == 0 && judgement.isKept()) {
+    if (endRevision == 0 && judgement.passed()) {
       throw new IllegalStateException("no write is acknowledged that watches had to be told of");
     }
     return List.of(judgement);

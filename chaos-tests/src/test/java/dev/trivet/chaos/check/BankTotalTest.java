@@ -3,8 +3,8 @@ package dev.trivet.chaos.check;
 import static dev.trivet.chaos.check.Calls.answered;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.chaos.history.bank.BankAnswer.Balances;
 import dev.trivet.chaos.history.bank.BankCall.ReadAll;
+import dev.trivet.chaos.history.bank.BankResponse.Balances;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class BankTotalTest {
   @Test
   void aReadThatFindsTheTotalIsKept() {
-    assertThat(check(Map.of("a", 70L, "b", 30L)).isKept()).isTrue();
+    assertThat(check(Map.of("a", 70L, "b", 30L)).passed()).isTrue();
   }
 
   @Test

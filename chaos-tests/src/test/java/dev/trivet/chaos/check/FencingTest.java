@@ -5,14 +5,14 @@ import static dev.trivet.chaos.check.Calls.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.lock.LockAnswer;
-import dev.trivet.chaos.history.lock.LockAnswer.Held;
-import dev.trivet.chaos.history.lock.LockAnswer.Released;
-import dev.trivet.chaos.history.lock.LockAnswer.Written;
 import dev.trivet.chaos.history.lock.LockCall;
 import dev.trivet.chaos.history.lock.LockCall.Acquire;
 import dev.trivet.chaos.history.lock.LockCall.GuardedWrite;
 import dev.trivet.chaos.history.lock.LockCall.Release;
+import dev.trivet.chaos.history.lock.LockResponse;
+import dev.trivet.chaos.history.lock.LockResponse.Held;
+import dev.trivet.chaos.history.lock.LockResponse.Released;
+import dev.trivet.chaos.history.lock.LockResponse.Written;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +28,7 @@ final class FencingTest {
                     answered(2, 60, 70, new GuardedWrite("l", 2), new Written(6)),
                     answered(2, 80, 90, new Release("l", 2), new Released()),
                     answered(1, 0, 10, new Acquire("other"), new Held(1)))
-                .isKept())
+                .passed())
         .isTrue();
   }
 
@@ -66,13 +66,14 @@ final class FencingTest {
   }
 
   @SafeVarargs
-  private static void assertBroken(String promise, Operation<LockCall, LockAnswer>... operations) {
+  private static void assertBroken(
+      String promise, Operation<LockCall, LockResponse>... operations) {
     assertThat(check(operations).findings()).extracting(Finding::promise).containsExactly(promise);
   }
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static Judgement check(Operation<LockCall, LockAnswer>... operations) {
+  private static Judgement check(Operation<LockCall, LockResponse>... operations) {
     return Fencing.check(List.of(operations));
   }
 }

@@ -13,7 +13,7 @@ final class JournalUseTest {
   void oneReplayForEachKindOfCrashPasses() {
     Judgement judgement = JournalUse.check(List.of(REPLAYED, crash("power-all-mount", 0)));
 
-    assertThat(judgement.isKept()).isTrue();
+    assertThat(judgement.passed()).isTrue();
     assertThat(judgement.note()).contains("200 appends", "power-all-mount=7");
   }
 

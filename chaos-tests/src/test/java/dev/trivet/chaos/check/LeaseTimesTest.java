@@ -5,18 +5,18 @@ import static dev.trivet.chaos.check.Calls.unknown;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.lease.LeaseAnswer;
-import dev.trivet.chaos.history.lease.LeaseAnswer.Alive;
-import dev.trivet.chaos.history.lease.LeaseAnswer.Attached;
-import dev.trivet.chaos.history.lease.LeaseAnswer.Ended;
-import dev.trivet.chaos.history.lease.LeaseAnswer.Gone;
-import dev.trivet.chaos.history.lease.LeaseAnswer.There;
 import dev.trivet.chaos.history.lease.LeaseCall;
 import dev.trivet.chaos.history.lease.LeaseCall.Attach;
 import dev.trivet.chaos.history.lease.LeaseCall.Grant;
 import dev.trivet.chaos.history.lease.LeaseCall.Look;
 import dev.trivet.chaos.history.lease.LeaseCall.Renew;
 import dev.trivet.chaos.history.lease.LeaseCall.Revoke;
+import dev.trivet.chaos.history.lease.LeaseResult;
+import dev.trivet.chaos.history.lease.LeaseResult.Alive;
+import dev.trivet.chaos.history.lease.LeaseResult.Attached;
+import dev.trivet.chaos.history.lease.LeaseResult.Ended;
+import dev.trivet.chaos.history.lease.LeaseResult.Gone;
+import dev.trivet.chaos.history.lease.LeaseResult.There;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class LeaseTimesTest {
                     answered(2, 1_480, 1_499, look(), new There()),
                     answered(2, 1_490, 1_500, look(), new Gone()),
                     answered(2, 1_600, 1_700, look(), new Gone()))
-                .isKept())
+                .passed())
         .isTrue();
   }
 
@@ -54,7 +54,7 @@ final class LeaseTimesTest {
   void aLeaseMayEndOnceItsRevocationHasBegunEvenIfNobodyKnowsItsResult() {
     assertThat(
             check(unknown(1, 600, 610, new Revoke(1)), answered(2, 605, 700, look(), new Gone()))
-                .isKept())
+                .passed())
         .isTrue();
   }
 
@@ -68,7 +68,7 @@ final class LeaseTimesTest {
 
   @Test
   void aKeyIsGoneWithinTheAllowanceAfterItsTimeAndTheEndOfFaults() {
-    assertThat(check(answered(2, 3_100, 3_200, look(), new There())).isKept()).isTrue();
+    assertThat(check(answered(2, 3_100, 3_200, look(), new There())).passed()).isTrue();
     assertBroken(
         "a lease that nobody renews expires", answered(2, 3_101, 3_200, look(), new There()));
   }
@@ -97,19 +97,19 @@ final class LeaseTimesTest {
 
   @SafeVarargs
   private static void assertBroken(
-      String promise, Operation<LeaseCall, LeaseAnswer>... operations) {
+      String promise, Operation<LeaseCall, LeaseResult>... operations) {
     assertThat(check(operations).findings()).extracting(Finding::promise).containsExactly(promise);
   }
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static Judgement check(Operation<LeaseCall, LeaseAnswer>... more) {
-    List<Operation<LeaseCall, LeaseAnswer>> operations = new ArrayList<>(granted());
+  private static Judgement check(Operation<LeaseCall, LeaseResult>... more) {
+    List<Operation<LeaseCall, LeaseResult>> operations = new ArrayList<>(granted());
     operations.addAll(List.of(more));
     return LeaseTimes.check(operations, 2_900, Duration.ofNanos(200));
   }
 
-  private static List<Operation<LeaseCall, LeaseAnswer>> granted() {
+  private static List<Operation<LeaseCall, LeaseResult>> granted() {
     return List.of(
         answered(1, 0, 10, new Grant(1), ALIVE),
         answered(1, 20, 30, new Attach(1, "k"), new Attached()),

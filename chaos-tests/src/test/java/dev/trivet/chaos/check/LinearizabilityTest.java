@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.register.RegisterAnswer;
-import dev.trivet.chaos.history.register.RegisterAnswer.Absent;
-import dev.trivet.chaos.history.register.RegisterAnswer.Deleted;
-import dev.trivet.chaos.history.register.RegisterAnswer.Done;
-import dev.trivet.chaos.history.register.RegisterAnswer.Swapped;
-import dev.trivet.chaos.history.register.RegisterAnswer.Value;
 import dev.trivet.chaos.history.register.RegisterCall;
 import dev.trivet.chaos.history.register.RegisterCall.CompareAndSet;
 import dev.trivet.chaos.history.register.RegisterCall.Create;
 import dev.trivet.chaos.history.register.RegisterCall.Delete;
 import dev.trivet.chaos.history.register.RegisterCall.Get;
 import dev.trivet.chaos.history.register.RegisterCall.Put;
+import dev.trivet.chaos.history.register.RegisterResponse;
+import dev.trivet.chaos.history.register.RegisterResponse.Absent;
+import dev.trivet.chaos.history.register.RegisterResponse.Deleted;
+import dev.trivet.chaos.history.register.RegisterResponse.Done;
+import dev.trivet.chaos.history.register.RegisterResponse.Swapped;
+import dev.trivet.chaos.history.register.RegisterResponse.Value;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,12 +32,12 @@ final class LinearizabilityTest {
   void everyOrderThatIsTriedByHandAgreesWithTheCheck() {
     int broken = 0;
     for (int seed = 0; seed < 20_000; seed++) {
-      List<Operation<RegisterCall, RegisterAnswer>> history = tiny(new Random(seed));
+      List<Operation<RegisterCall, RegisterResponse>> history = tiny(new Random(seed));
 
       boolean isLinearizable = BruteForce.isLinearizable(MODEL, history);
       Judgement judgement = Linearizability.check(MODEL, history);
 
-      assertThat(judgement.isKept()).as("seed %d: %s", seed, history).isEqualTo(isLinearizable);
+      assertThat(judgement.passed()).as("seed %d: %s", seed, history).isEqualTo(isLinearizable);
       broken += isLinearizable ? 0 : 1;
     }
     assertThat(broken).isBetween(4_000, 16_000);
@@ -80,7 +80,7 @@ final class LinearizabilityTest {
 
   @Test
   void anAcknowledgedPutThatIsNotReadLaterIsBroken() {
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         List.of(
             answered(1, 0, 10, new Put("k", "a"), new Done(2)),
             answered(2, 20, 30, new Get("k"), new Absent(2)));
@@ -94,18 +94,18 @@ final class LinearizabilityTest {
 
   @Test
   void anUnknownPutMayHappenLongAfterItsClientGaveUp() {
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         List.of(
             unknown(1, 0, 10, new Put("k", "a")),
             answered(1, 20, 30, new Get("k"), new Absent(1)),
             answered(1, 40, 50, new Get("k"), new Value("a", 2, 2)));
 
-    assertThat(Linearizability.check(MODEL, history).isKept()).isTrue();
+    assertThat(Linearizability.check(MODEL, history).passed()).isTrue();
   }
 
   @Test
   void anUnknownPutHappensOnceAtMost() {
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         List.of(
             unknown(1, 0, 10, new Put("k", "a")),
             answered(1, 20, 30, new Get("k"), new Value("a", 2, 2)),
@@ -117,7 +117,7 @@ final class LinearizabilityTest {
 
   @Test
   void anUnknownPutDoesNotHappenBeforeItBegins() {
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         List.of(
             answered(1, 0, 10, new Get("k"), new Value("a", 2, 2)),
             unknown(2, 20, 30, new Put("k", "a")));
@@ -127,7 +127,7 @@ final class LinearizabilityTest {
 
   @Test
   void whatWasRefusedIsNotRead() {
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         List.of(
             refused(1, 0, 10, new Put("k", "a")),
             answered(1, 20, 30, new Get("k"), new Value("a", 2, 2)));
@@ -137,11 +137,11 @@ final class LinearizabilityTest {
 
   @Test
   void twoClientsDoNotBothCreateAKeyNorSwapOneValue() {
-    List<Operation<RegisterCall, RegisterAnswer>> creates =
+    List<Operation<RegisterCall, RegisterResponse>> creates =
         List.of(
             answered(1, 0, 10, new Create("k", "a"), new Swapped(true, 2)),
             answered(2, 0, 10, new Create("k", "b"), new Swapped(true, 3)));
-    List<Operation<RegisterCall, RegisterAnswer>> swaps =
+    List<Operation<RegisterCall, RegisterResponse>> swaps =
         List.of(
             answered(1, 0, 10, new Put("k", "a"), new Done(2)),
             answered(1, 20, 30, new CompareAndSet("k", "a", "b"), new Swapped(true, 3)),
@@ -153,7 +153,7 @@ final class LinearizabilityTest {
 
   @Test
   void aHistoryThatIsTooHardIsUndecidedAndNotKept() {
-    List<Operation<RegisterCall, RegisterAnswer>> history = new ArrayList<>();
+    List<Operation<RegisterCall, RegisterResponse>> history = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       history.add(answered(i, 0, 10, new Put("k", "v" + i), new Done(i)));
     }
@@ -161,26 +161,26 @@ final class LinearizabilityTest {
     Judgement judgement = Linearizability.check(MODEL, history, 1_000);
 
     assertThat(judgement.outcome()).isEqualTo(Outcome.UNDECIDED);
-    assertThat(judgement.isKept()).isFalse();
+    assertThat(judgement.passed()).isFalse();
     assertThat(judgement.note()).contains("k: more than 1000 placements");
   }
 
   /** Two to six calls of one key, whose answers are made up: about half are wrong. */
-  private static List<Operation<RegisterCall, RegisterAnswer>> tiny(Random random) {
+  private static List<Operation<RegisterCall, RegisterResponse>> tiny(Random random) {
     SimulatedRun run = new SimulatedRun(1 + random.nextInt(3), 2, 0.25);
-    List<Operation<RegisterCall, RegisterAnswer>> history =
+    List<Operation<RegisterCall, RegisterResponse>> history =
         new ArrayList<>(SimulatedRegisters.history(run, 1, false, random));
     int changed = random.nextInt(history.size());
     history.set(changed, withOtherAnswer(history.get(changed), random));
     return history;
   }
 
-  private static Operation<RegisterCall, RegisterAnswer> withOtherAnswer(
-      Operation<RegisterCall, RegisterAnswer> operation, Random random) {
-    if (!(operation.result() instanceof Result.Answered<RegisterAnswer>)) {
+  private static Operation<RegisterCall, RegisterResponse> withOtherAnswer(
+      Operation<RegisterCall, RegisterResponse> operation, Random random) {
+    if (!(operation.result() instanceof Result.Answered<RegisterResponse>)) {
       return operation;
     }
-    RegisterAnswer answer =
+    RegisterResponse answer =
         switch (operation.call()) {
           case Get _ -> random.nextBoolean() ? new Absent(1) : new Value("v1", 1, 1);
           case Put _ -> new Done(1);
@@ -192,14 +192,14 @@ final class LinearizabilityTest {
   }
 
   /** A read late in the history gets a value that an acknowledged put has replaced long before. */
-  private static List<Operation<RegisterCall, RegisterAnswer>> withOneStaleRead(
-      List<Operation<RegisterCall, RegisterAnswer>> history) {
-    List<Operation<RegisterCall, RegisterAnswer>> changed = new ArrayList<>(history);
+  private static List<Operation<RegisterCall, RegisterResponse>> withOneStaleRead(
+      List<Operation<RegisterCall, RegisterResponse>> history) {
+    List<Operation<RegisterCall, RegisterResponse>> changed = new ArrayList<>(history);
     var read =
         history.stream()
             .filter(
                 operation ->
-                    operation.result() instanceof Result.Answered<RegisterAnswer>(var answer)
+                    operation.result() instanceof Result.Answered<RegisterResponse>(var answer)
                         && answer instanceof Value)
             .skip(history.size() / 6)
             .findFirst()
@@ -208,7 +208,7 @@ final class LinearizabilityTest {
         history.stream()
             .filter(operation -> operation.call().key().equals(read.call().key()))
             .filter(operation -> operation.call() instanceof Put)
-            .filter(operation -> operation.result() instanceof Result.Answered<RegisterAnswer>)
+            .filter(operation -> operation.result() instanceof Result.Answered<RegisterResponse>)
             .sorted(Comparator.comparingLong(Operation::endNanos))
             .toList();
     Put stale = (Put) firstPuts.getFirst().call();

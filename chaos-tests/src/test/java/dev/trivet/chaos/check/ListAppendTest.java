@@ -9,7 +9,7 @@ import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
 import dev.trivet.chaos.history.list.Step;
 import dev.trivet.chaos.history.list.Transaction;
-import dev.trivet.chaos.history.list.TransactionAnswer;
+import dev.trivet.chaos.history.list.TransactionResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ final class ListAppendTest {
     for (int seed = 0; seed < 50; seed++) {
       Judgement judgement = ListAppend.check(history(seed));
 
-      assertThat(judgement.isKept()).as("seed %d: %s", seed, judgement).isTrue();
+      assertThat(judgement.passed()).as("seed %d: %s", seed, judgement).isTrue();
     }
   }
 
@@ -35,7 +35,7 @@ final class ListAppendTest {
     for (int seed = 0; seed < 10; seed++) {
       Judgement judgement = ListAppend.check(withAStaleRead(history(seed)));
 
-      assertThat(judgement.isKept()).as("seed %d", seed).isFalse();
+      assertThat(judgement.passed()).as("seed %d", seed).isFalse();
     }
   }
 
@@ -169,7 +169,7 @@ final class ListAppendTest {
     assertThat(judgement.findings().getFirst().operations()).hasSize(2);
   }
 
-  private static List<Operation<Transaction, TransactionAnswer>> history(int seed) {
+  private static List<Operation<Transaction, TransactionResponse>> history(int seed) {
     Map<String, List<Long>> lists = new HashMap<>();
     AtomicLong lastElement = new AtomicLong();
     return new SimulatedRun(6, 150, 0.05)
@@ -195,19 +195,19 @@ final class ListAppendTest {
                   case Step.Read _ -> reads.add(List.copyOf(list));
                 }
               }
-              return new TransactionAnswer(reads, 0);
+              return new TransactionResponse(reads, 0);
             });
   }
 
   /** A lone read that began after all it saw was acknowledged forgets half of it. */
-  private static List<Operation<Transaction, TransactionAnswer>> withAStaleRead(
-      List<Operation<Transaction, TransactionAnswer>> history) {
-    List<Operation<Transaction, TransactionAnswer>> changed = new ArrayList<>(history);
+  private static List<Operation<Transaction, TransactionResponse>> withAStaleRead(
+      List<Operation<Transaction, TransactionResponse>> history) {
+    List<Operation<Transaction, TransactionResponse>> changed = new ArrayList<>(history);
     for (int at = history.size() / 2; at < history.size(); at++) {
       var operation = history.get(at);
       if (operation.call().steps().size() == 1
           && operation.call().steps().getFirst() instanceof Step.Read
-          && operation.result() instanceof Result.Answered<TransactionAnswer>(var answer)) {
+          && operation.result() instanceof Result.Answered<TransactionResponse>(var answer)) {
         List<Long> read = answer.reads().getFirst();
         changed.set(
             at,
@@ -226,7 +226,7 @@ final class ListAppendTest {
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
   private static Judgement assertBroken(
-      String words, Operation<Transaction, TransactionAnswer>... operations) {
+      String words, Operation<Transaction, TransactionResponse>... operations) {
     Judgement judgement = ListAppend.check(List.of(operations));
     assertThat(judgement.findings())
         .as("%s", judgement)
@@ -236,9 +236,9 @@ final class ListAppendTest {
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static void assertKept(Operation<Transaction, TransactionAnswer>... operations) {
+  private static void assertKept(Operation<Transaction, TransactionResponse>... operations) {
     Judgement judgement = ListAppend.check(List.of(operations));
-    assertThat(judgement.isKept()).as("%s", judgement).isTrue();
+    assertThat(judgement.passed()).as("%s", judgement).isTrue();
   }
 
   private static Transaction transaction(Step... steps) {
@@ -253,13 +253,13 @@ final class ListAppendTest {
     return transaction(new Step.Read(list));
   }
 
-  private static TransactionAnswer none() {
-    return new TransactionAnswer(List.of(), 0);
+  private static TransactionResponse none() {
+    return new TransactionResponse(List.of(), 0);
   }
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static TransactionAnswer found(List<Long>... reads) {
-    return new TransactionAnswer(List.of(reads), 0);
+  private static TransactionResponse found(List<Long>... reads) {
+    return new TransactionResponse(List.of(reads), 0);
   }
 }

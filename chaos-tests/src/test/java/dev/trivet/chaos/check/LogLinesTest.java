@@ -17,7 +17,7 @@ final class LogLinesTest {
   void linesBelowWarnAreNoFindings() {
     assertThat(
             check("2026-01-01T00:00:00.000Z INFO  n1 LeaderDuties said WARN and ERROR", "")
-                .isKept())
+                .passed())
         .isTrue();
   }
 
@@ -50,8 +50,8 @@ final class LogLinesTest {
     List<Expected> expected =
         List.of(new Expected(Pattern.compile("lost \\d+ of"), "nodes are killed", List.of()));
 
-    assertThat(LogLines.check(List.of(new Line("n1", WARNING)), expected).isKept()).isTrue();
-    assertThat(check(WARNING + "x").isKept()).isFalse();
+    assertThat(LogLines.check(List.of(new Line("n1", WARNING)), expected).passed()).isTrue();
+    assertThat(check(WARNING + "x").passed()).isFalse();
   }
 
   @Test
@@ -78,7 +78,7 @@ final class LogLinesTest {
                     + " Input/output error"));
 
     assertThat(LogLines.check(failedWrite, List.of("kill-leader")).findings()).hasSize(1);
-    assertThat(LogLines.check(failedWrite, List.of("kill-leader", "write-eio-leader")).isKept())
+    assertThat(LogLines.check(failedWrite, List.of("kill-leader", "write-eio-leader")).passed())
         .isTrue();
   }
 
@@ -102,10 +102,10 @@ final class LogLinesTest {
             "2026-12-21T07:58:58.273Z WARN  n2 LogAppender n2@0@group-0->n1@1-PromptAppender: leader"
                 + " is not ready, skipping restart");
 
-    assertThat(LogLines.check(List.of(sender), List.of("few-files")).isKept()).isTrue();
+    assertThat(LogLines.check(List.of(sender), List.of("few-files")).passed()).isTrue();
     assertThat(LogLines.check(List.of(flush, vote), List.of("kill-leader")).findings()).hasSize(2);
-    assertThat(LogLines.check(List.of(flush), List.of("sync-eio-leader")).isKept()).isTrue();
-    assertThat(LogLines.check(List.of(vote), List.of("few-files")).isKept()).isTrue();
+    assertThat(LogLines.check(List.of(flush), List.of("sync-eio-leader")).passed()).isTrue();
+    assertThat(LogLines.check(List.of(vote), List.of("few-files")).passed()).isTrue();
   }
 
   @Test
@@ -118,7 +118,7 @@ final class LogLinesTest {
                     + "PromptAppender: the snapshot has not arrived: the follower did not take it:"
                     + " UNAVAILABLE: io exception"));
 
-    assertThat(LogLines.check(away, List.<String>of()).isKept()).isTrue();
+    assertThat(LogLines.check(away, List.<String>of()).passed()).isTrue();
   }
 
   @Test
@@ -130,8 +130,8 @@ final class LogLinesTest {
                 "2026-12-22T19:19:07.585Z WARN  n2 RaftReplies takes no part in an election |"
                     + " java.io.IOException: Input/output error"));
 
-    assertThat(LogLines.check(refused, List.of("write-eio-sometimes")).isKept()).isTrue();
-    assertThat(LogLines.check(refused, List.of("kill-leader")).isKept()).isFalse();
+    assertThat(LogLines.check(refused, List.of("write-eio-sometimes")).passed()).isTrue();
+    assertThat(LogLines.check(refused, List.of("kill-leader")).passed()).isFalse();
   }
 
   @Test

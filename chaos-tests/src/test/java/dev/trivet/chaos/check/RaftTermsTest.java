@@ -16,7 +16,7 @@ final class RaftTermsTest {
     observe(2, 5, 2);
     observe(1, 5, 2);
 
-    assertThat(terms.judge().isKept()).isTrue();
+    assertThat(terms.judge().passed()).isTrue();
   }
 
   @Test

@@ -13,7 +13,7 @@ final class ReplicasTest {
     Judgement judgement =
         Replicas.check(2, List.of(FIRST, new Replicas.Digest("n2", 70, 10, 0xabc)), List.of());
 
-    assertThat(judgement.isKept()).as("%s", judgement).isTrue();
+    assertThat(judgement.passed()).as("%s", judgement).isTrue();
   }
 
   @Test

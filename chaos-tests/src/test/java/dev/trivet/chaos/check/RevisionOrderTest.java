@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.register.RegisterAnswer;
-import dev.trivet.chaos.history.register.RegisterAnswer.Absent;
-import dev.trivet.chaos.history.register.RegisterAnswer.Done;
-import dev.trivet.chaos.history.register.RegisterAnswer.Value;
 import dev.trivet.chaos.history.register.RegisterCall;
 import dev.trivet.chaos.history.register.RegisterCall.Get;
 import dev.trivet.chaos.history.register.RegisterCall.Put;
+import dev.trivet.chaos.history.register.RegisterResponse;
+import dev.trivet.chaos.history.register.RegisterResponse.Absent;
+import dev.trivet.chaos.history.register.RegisterResponse.Done;
+import dev.trivet.chaos.history.register.RegisterResponse.Value;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ final class RevisionOrderTest {
 
       Judgement judgement = RevisionOrder.check(RevisionOrder.ofRegisters(history));
 
-      assertThat(judgement.isKept()).as("seed %d: %s", seed, judgement).isTrue();
+      assertThat(judgement.passed()).as("seed %d: %s", seed, judgement).isTrue();
     }
   }
 
@@ -62,7 +62,7 @@ final class RevisionOrderTest {
             answered(1, 0, 10, new Put("a", "1"), new Done(7)),
             answered(2, 10, 30, new Get("b"), new Absent(6)));
 
-    assertThat(judgement.isKept()).isTrue();
+    assertThat(judgement.passed()).isTrue();
   }
 
   @Test
@@ -103,7 +103,7 @@ final class RevisionOrderTest {
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static Judgement check(Operation<RegisterCall, RegisterAnswer>... operations) {
+  private static Judgement check(Operation<RegisterCall, RegisterResponse>... operations) {
     return RevisionOrder.check(RevisionOrder.ofRegisters(List.of(operations)));
   }
 }

@@ -6,12 +6,12 @@ import static dev.trivet.chaos.check.Calls.unknown;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.set.SetAnswer;
-import dev.trivet.chaos.history.set.SetAnswer.Added;
-import dev.trivet.chaos.history.set.SetAnswer.Elements;
 import dev.trivet.chaos.history.set.SetCall;
 import dev.trivet.chaos.history.set.SetCall.Add;
 import dev.trivet.chaos.history.set.SetCall.ReadAll;
+import dev.trivet.chaos.history.set.SetResponse;
+import dev.trivet.chaos.history.set.SetResponse.Added;
+import dev.trivet.chaos.history.set.SetResponse.Elements;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class SetPresenceTest {
-  private static final Operation<SetCall, SetAnswer> ADDED =
+  private static final Operation<SetCall, SetResponse> ADDED =
       answered(1, 0, 10, new Add("a"), new Added());
 
   @Test
@@ -28,7 +28,7 @@ final class SetPresenceTest {
     for (int seed = 0; seed < 50; seed++) {
       TreeSet<String> set = new TreeSet<>();
       AtomicInteger last = new AtomicInteger();
-      List<Operation<SetCall, SetAnswer>> history =
+      List<Operation<SetCall, SetResponse>> history =
           new SimulatedRun(5, 40, 0.2)
               .run(
                   new Random(seed),
@@ -47,7 +47,7 @@ final class SetPresenceTest {
 
       Judgement judgement = SetPresence.check(history);
 
-      assertThat(judgement.isKept()).as("seed %d: %s", seed, judgement).isTrue();
+      assertThat(judgement.passed()).as("seed %d: %s", seed, judgement).isTrue();
     }
   }
 
@@ -58,7 +58,7 @@ final class SetPresenceTest {
 
   @Test
   void aReadThatOverlapsTheAddMayMissIt() {
-    assertThat(check(answered(2, 10, 30, new ReadAll(), found())).isKept()).isTrue();
+    assertThat(check(answered(2, 10, 30, new ReadAll(), found())).passed()).isTrue();
   }
 
   @Test
@@ -75,7 +75,7 @@ final class SetPresenceTest {
             check(
                     unknown(1, 0, 10, new Add("b")),
                     answered(2, 20, 30, new ReadAll(), found("a", "b")))
-                .isKept())
+                .passed())
         .isTrue();
   }
 
@@ -106,13 +106,13 @@ final class SetPresenceTest {
   }
 
   @SafeVarargs
-  private static void assertBroken(String promise, Operation<SetCall, SetAnswer>... more) {
+  private static void assertBroken(String promise, Operation<SetCall, SetResponse>... more) {
     assertThat(check(more).findings()).extracting(Finding::promise).containsExactly(promise);
   }
 
   @SafeVarargs
   @SuppressWarnings("varargs") // only read
-  private static Judgement check(Operation<SetCall, SetAnswer>... more) {
+  private static Judgement check(Operation<SetCall, SetResponse>... more) {
     return SetPresence.check(Stream.concat(Stream.of(ADDED), Stream.of(more)).toList());
   }
 }

@@ -1,8 +1,8 @@
 package dev.trivet.chaos.check;
 
 import dev.trivet.chaos.history.Operation;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ final class SimulatedRegisters {
     this.hasUniqueValues = hasUniqueValues;
   }
 
-  static List<Operation<RegisterCall, RegisterAnswer>> history(
+  static List<Operation<RegisterCall, RegisterResponse>> history(
       SimulatedRun run, int keys, boolean hasUniqueValues, RandomGenerator random) {
     SimulatedRegisters registers = new SimulatedRegisters(keys, hasUniqueValues);
     return run.run(random, registers::call, registers::apply);
@@ -51,36 +51,36 @@ final class SimulatedRegisters {
     return "v" + (hasUniqueValues ? Math.max(0, lastValue - random.nextInt(3)) : random.nextInt(3));
   }
 
-  private RegisterAnswer apply(RegisterCall call) {
+  private RegisterResponse apply(RegisterCall call) {
     Stored now = stored.get(call.key());
     return switch (call) {
       case RegisterCall.Get _ ->
           now == null
-              ? new RegisterAnswer.Absent(revision)
-              : new RegisterAnswer.Value(now.value(), now.modRevision(), revision);
+              ? new RegisterResponse.Absent(revision)
+              : new RegisterResponse.Value(now.value(), now.modRevision(), revision);
       case RegisterCall.Put(String key, String value) -> {
         put(key, value);
-        yield new RegisterAnswer.Done(revision);
+        yield new RegisterResponse.Done(revision);
       }
       case RegisterCall.Create(String key, String value) -> {
         if (now == null) {
           put(key, value);
         }
-        yield new RegisterAnswer.Swapped(now == null, revision);
+        yield new RegisterResponse.Swapped(now == null, revision);
       }
       case RegisterCall.CompareAndSet(String key, String expected, String value) -> {
         boolean isEqual = now != null && now.value().equals(expected);
         if (isEqual) {
           put(key, value);
         }
-        yield new RegisterAnswer.Swapped(isEqual, revision);
+        yield new RegisterResponse.Swapped(isEqual, revision);
       }
       case RegisterCall.Delete(String key) -> {
         if (now != null) {
           stored.remove(key);
           revision++;
         }
-        yield new RegisterAnswer.Deleted(now != null, revision);
+        yield new RegisterResponse.Deleted(now != null, revision);
       }
     };
   }

@@ -12,7 +12,7 @@ final class VacuityTest {
 
   @Test
   void aRunThatDidEnoughUnderAFaultThatBitIsKept() {
-    assertThat(Vacuity.check(List.of(ENOUGH), List.of(BITES)).isKept()).isTrue();
+    assertThat(Vacuity.check(List.of(ENOUGH), List.of(BITES)).passed()).isTrue();
   }
 
   @Test

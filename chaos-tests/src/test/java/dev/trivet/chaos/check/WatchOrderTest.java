@@ -33,7 +33,7 @@ final class WatchOrderTest {
 
   @Test
   void aWatchThatSawEverythingInOrderIsKept() {
-    assertThat(check(stream(1, ALL)).isKept()).isTrue();
+    assertThat(check(stream(1, ALL)).passed()).isTrue();
   }
 
   @Test
@@ -48,7 +48,7 @@ final class WatchOrderTest {
             "",
             List.of(new Delivery(5, 2, List.of(ALL[0], ALL[1])), new Delivery(60, 3, List.of())));
 
-    assertThat(check(early).isKept()).isTrue();
+    assertThat(check(early).passed()).isTrue();
     assertBroken("a watch misses nothing from its start on", told);
   }
 
@@ -57,7 +57,7 @@ final class WatchOrderTest {
     List<Delivery> early = List.of(new Delivery(5, 0, List.of(ALL[0], ALL[1])));
     List<Delivery> whole = List.of(new Delivery(5, 0, List.of(ALL)));
 
-    assertThat(check(new WatchStream("w", "", 1, 4, "", whole)).isKept()).isTrue();
+    assertThat(check(new WatchStream("w", "", 1, 4, "", whole)).passed()).isTrue();
     assertBroken("a watch goes on until it is ended", new WatchStream("w", "", 1, 4, "", early));
     assertBroken(
         "a watch goes on until it is ended", new WatchStream("w", "", 1, 4, "", List.of()));
@@ -68,7 +68,7 @@ final class WatchOrderTest {
     assertBroken(
         "a watch goes on until it is ended",
         new WatchStream("w", "", 1, 0, "refused", List.of(new Delivery(5, 0, List.of(ALL)))));
-    assertThat(check(new WatchStream("w", "", 5, 4, "", List.of())).isKept()).isTrue();
+    assertThat(check(new WatchStream("w", "", 5, 4, "", List.of())).passed()).isTrue();
   }
 
   @Test
@@ -121,7 +121,7 @@ final class WatchOrderTest {
     List<Operation<Write, Written>> refused =
         List.of(refused(2, 60, 70, new Write(List.of(other))));
 
-    assertThat(WatchOrder.check(List.of(stream), join(unknown)).isKept()).isTrue();
+    assertThat(WatchOrder.check(List.of(stream), join(unknown)).passed()).isTrue();
     assertThat(WatchOrder.check(List.of(stream), join(refused)).findings())
         .extracting(Finding::promise)
         .containsExactly("a watch delivers only what happened");
@@ -149,7 +149,7 @@ final class WatchOrderTest {
             "",
             List.of(new Delivery(5, 0, List.of(ALL)), new Delivery(6, 5, List.of())));
 
-    assertThat(WatchOrder.check(List.of(one, two), join(unknown)).isKept()).isTrue();
+    assertThat(WatchOrder.check(List.of(one, two), join(unknown)).passed()).isTrue();
     assertThat(WatchOrder.check(List.of(one, two, three), join(unknown)).findings())
         .extracting(Finding::promise)
         .containsExactly("a watch misses nothing from its start on");
@@ -168,7 +168,7 @@ final class WatchOrderTest {
     Seen wrong = new Seen(3, A2, new Seen.Previous.Had("0"));
     Seen absent = new Seen(3, A2, new Seen.Previous.WasAbsent());
 
-    assertThat(check(stream(1, ALL[0], ALL[1], right, ALL[3])).isKept()).isTrue();
+    assertThat(check(stream(1, ALL[0], ALL[1], right, ALL[3])).passed()).isTrue();
     assertBroken(
         "the value before an event is the one of the event before",
         stream(1, ALL[0], ALL[1], wrong, ALL[3]));

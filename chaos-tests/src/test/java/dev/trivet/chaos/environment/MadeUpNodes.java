@@ -38,7 +38,7 @@ public final class MadeUpNodes extends Unconnected {
       silences = times;
     }
 
-    private void refuse(String what) throws IOException {
+    private void reject(String what) throws IOException {
       if (refusals > 0) {
         refusals--;
         throw new IOException(name + " refuses to " + what);
@@ -71,7 +71,7 @@ public final class MadeUpNodes extends Unconnected {
 
     @Override
     public void start() throws IOException {
-      refuse("start");
+      reject("start");
       isRunning = true;
     }
 
@@ -82,13 +82,13 @@ public final class MadeUpNodes extends Unconnected {
 
     @Override
     public void pause() throws IOException {
-      refuse("pause");
+      reject("pause");
       isStill = true;
     }
 
     @Override
     public void resume() throws IOException {
-      refuse("go on");
+      reject("go on");
       isStill = false;
     }
 

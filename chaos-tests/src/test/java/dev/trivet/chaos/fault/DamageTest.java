@@ -2,7 +2,7 @@ package dev.trivet.chaos.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class DamageTest {
     Damage.copy(folder.resolve("from"), folder.resolve("to"));
 
     assertThat(folder.resolve("to/sub/file")).hasContent("content");
-    Folders.deleteTree(folder.resolve("to"));
+    Directories.deleteTree(folder.resolve("to"));
     assertThat(folder.resolve("to")).doesNotExist();
   }
 }

@@ -34,7 +34,7 @@ final class PowerFaultsTest {
   void aPowerCutThatFailsAtTheSecondDiskLeavesAllDisksThereAndAllNodesRunning() throws Exception {
     try (IdleProcesses nodes = new IdleProcesses(folder, disk(), 3)) {
       nodes.startAll();
-      Scene scene = new Scene(nodes, 1);
+      FaultContext scene = new FaultContext(nodes, 1);
 
       assertThatThrownBy(() -> scene.inflict(Faults.named(List.of("power-all")).getFirst()))
           .isInstanceOf(IOException.class)

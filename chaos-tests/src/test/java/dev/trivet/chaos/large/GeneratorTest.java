@@ -16,7 +16,7 @@ import dev.trivet.proto.scrub.GetScrubRequest;
 import dev.trivet.proto.scrub.ScrubGrpc;
 import dev.trivet.proto.scrub.ScrubStatus;
 import dev.trivet.proto.scrub.StartScrubRequest;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ final class GeneratorTest {
         lost +=
             requireNonNull(generated.getFirst().folder().resolve(partition).toFile().list()).length;
         for (NodeProcess node : generated.subList(0, 2)) {
-          Folders.deleteTree(node.folder().resolve(partition));
+          Directories.deleteTree(node.folder().resolve(partition));
           // A file in its place prevents repairs.
           Files.createFile(node.folder().resolve(partition));
         }

@@ -38,7 +38,7 @@ final class JournalBugsTest {
   private static final String QUORUM = "dev.trivet.files.journal.AppendQuorum";
   private static final String JOURNALS = "dev.trivet.state.journals.Journals";
   private static final String COMMANDS = "dev.trivet.state.volumes.JournalCommands";
-  private static final String SWEEPER = "dev.trivet.extents.Sweeper";
+  private static final String SWEEPER = "dev.trivet.extents.ExtentGarbageCollector";
   private static final String PAYLOAD = "dev.trivet.files.journal.Payload";
   private static final ClassDesc STATE = ClassDesc.of(JournalRecord.State.class.getName());
 

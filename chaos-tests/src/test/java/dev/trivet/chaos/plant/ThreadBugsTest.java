@@ -125,9 +125,7 @@ final class ThreadBugsTest {
   void anUnlockThatOvertakesItsWriteIsFound() throws Exception {
     Edit unflushed =
         Edit.instead(
-            "dev.trivet.files.locks.ClusterLocks",
-            "flushQuietly()V",
-            CodeBuilder::return_);
+            "dev.trivet.files.locks.ClusterLocks", "flushQuietly()V", CodeBuilder::return_);
 
     assertThat(find(unflushed, Scenario.LOCKS_THROUGH_FAULTS).output())
         .contains("the records under a lock");

@@ -6,8 +6,8 @@ import dev.trivet.chaos.check.Outcome;
 import dev.trivet.chaos.check.RegisterModel;
 import dev.trivet.chaos.history.Operation;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.register.RegisterAnswer;
 import dev.trivet.chaos.history.register.RegisterCall;
+import dev.trivet.chaos.history.register.RegisterResponse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class MadeUpRun {
   }
 
   private static Judgement staleRead() {
-    List<Operation<RegisterCall, RegisterAnswer>> history = new ArrayList<>();
+    List<Operation<RegisterCall, RegisterResponse>> history = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       history.add(
           new Operation<>(
@@ -57,7 +57,7 @@ final class MadeUpRun {
               new RegisterCall.Put("k", "v" + i),
               i * 1_000_000L,
               i * 1_000_000L + 1_400_000,
-              new Result.Answered<>(new RegisterAnswer.Done(i + 2))));
+              new Result.Answered<>(new RegisterResponse.Done(i + 2))));
     }
     history.add(
         new Operation<>(
@@ -74,7 +74,7 @@ final class MadeUpRun {
             new RegisterCall.Get("k"),
             5_000_000,
             5_600_000,
-            new Result.Answered<>(new RegisterAnswer.Value("v0", 2, 5))));
+            new Result.Answered<>(new RegisterResponse.Value("v0", 2, 5))));
     return Linearizability.check(new RegisterModel(), history);
   }
 

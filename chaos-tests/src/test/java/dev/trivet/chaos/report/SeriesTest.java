@@ -54,7 +54,7 @@ final class SeriesTest {
                 report(1, KEPT, fault("kill-leader+loss", true, 4), fault("loss", true, 1)),
                 report(2, KEPT, fault("kill-leader", true, 8), fault("loss", false, 2))));
 
-    assertThat(series.isKept()).isTrue();
+    assertThat(series.passed()).isTrue();
     assertThat(series.markdown())
         .contains("2 runs, 1 h 30 min, 4 times a fault or two at once; answered: keys 3,000.")
         .contains("| `kill-leader` | 2: 1 2 | 2 of 2 | 4.0 to 8.0, median 4.0")
@@ -75,7 +75,7 @@ final class SeriesTest {
   void aBrokenRunIsNamedWithItsPromise() throws IOException {
     Series series = Series.of(List.of(report(1, KEPT, fault("a", true, 1)), report(2, LOST)));
 
-    assertThat(series.isKept()).isFalse();
+    assertThat(series.passed()).isFalse();
     assertThat(series.markdown())
         .contains("| 1 | 1 | kept |")
         .contains("| 2 | 0 | broken: what was acknowledged is there |");

@@ -71,7 +71,7 @@ final class WeekTest {
             new Records.Attempt("after", 21, 22),
             new Records.Attempt("failed", 23, 0));
 
-    assertThat(presence(attempts, "before", "after").isKept()).isTrue();
+    assertThat(presence(attempts, "before", "after").passed()).isTrue();
     assertThat(presence(attempts, "during", "failed").findings())
         .map(Finding::what)
         .containsExactly("'before' is not there", "'after' is not there");
@@ -93,11 +93,11 @@ final class WeekTest {
 
     assertThat(
             Invariants.oneWriter(List.of(first, successor, new Records.Write(App.DB, "a", 3, 9)))
-                .isKept())
+                .passed())
         .isTrue();
     assertThat(
             Invariants.oneWriter(List.of(first, successor, new Records.Write(App.DB, "a", 7, 9)))
-                .isKept())
+                .passed())
         .isFalse();
   }
 
@@ -105,8 +105,8 @@ final class WeekTest {
   void aRollbackAllowsOlderVersionsOnlyUntilANewOneHasRun() {
     List<Records.Start> starts = new ArrayList<>(List.of(start(2, 10), start(1, 30)));
     List<Operator.Rollback> rollback = List.of(new Operator.Rollback(App.DB, 20, 2));
-    assertThat(Invariants.versions(starts, List.of()).isKept()).isFalse();
-    assertThat(Invariants.versions(starts, rollback).isKept()).isTrue();
+    assertThat(Invariants.versions(starts, List.of()).passed()).isFalse();
+    assertThat(Invariants.versions(starts, rollback).passed()).isTrue();
 
     starts.addAll(List.of(start(3, 40), start(1, 50)));
     assertThat(Invariants.versions(starts, rollback).findings()).hasSize(1);

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.chaos.check.Judgement;
 import dev.trivet.chaos.environment.Clusters;
 import dev.trivet.chaos.history.Result;
-import dev.trivet.chaos.history.bank.BankAnswer;
+import dev.trivet.chaos.history.bank.BankResponse;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.LocalCluster;
 import java.nio.file.Path;
@@ -41,14 +41,14 @@ final class BankTest {
         judgements = bank.judge();
       }
     }
-    assertThat(judgements).allMatch(Judgement::isKept);
+    assertThat(judgements).allMatch(Judgement::passed);
   }
 
   private static boolean hasRead(Bank bank) {
     return bank.operations().stream()
         .anyMatch(
             operation ->
-                operation.result() instanceof Result.Answered<BankAnswer>(BankAnswer answer)
-                    && answer instanceof BankAnswer.Balances);
+                operation.result() instanceof Result.Answered<BankResponse>(BankResponse answer)
+                    && answer instanceof BankResponse.Balances);
   }
 }

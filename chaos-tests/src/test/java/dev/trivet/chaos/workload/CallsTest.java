@@ -19,7 +19,7 @@ final class CallsTest {
     try (TrivetClient nobody = Clusters.connect(List.of("127.0.0.1:1"))) {
       var _ =
           calls.make(
-              new Crew.Client(0, "all", nobody, new Random(1)),
+              new WorkloadClients.Client(0, "all", nobody, new Random(1)),
               "read",
               () -> {
                 throw error;
@@ -41,7 +41,7 @@ final class CallsTest {
   void aNodeMayRefuseToGiveDamagedBytes() throws Exception {
     fail(ErrorCode.DATA_CORRUPT.exception("damaged", Status.DATA_LOSS.asRuntimeException()));
 
-    assertThat(calls.wholeness().isKept()).isTrue();
+    assertThat(calls.wholeness().passed()).isTrue();
     assertThat(calls.operations()).hasSize(1);
   }
 }

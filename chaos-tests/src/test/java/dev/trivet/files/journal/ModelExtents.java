@@ -2,7 +2,7 @@ package dev.trivet.files.journal;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.trivet.extents.Sweeper;
+import dev.trivet.extents.ExtentGarbageCollector;
 import dev.trivet.journal.NamedExtents;
 import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.blobs.Extent;
@@ -100,7 +100,7 @@ final class ModelExtents {
 
   /** The node takes ages from its own store, and looks for references after a read barrier. */
   private void sweep(ModelNode node) {
-    long expiredBefore = node.view().read(Sweeper::uploadsExpiredBefore);
+    long expiredBefore = node.view().read(ExtentGarbageCollector::uploadsExpiredBefore);
     beganMillis.forEach(
         (id, began) -> {
           if (began < expiredBefore && !isReferenced(id)) {

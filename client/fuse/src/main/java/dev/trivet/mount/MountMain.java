@@ -1,9 +1,9 @@
 package dev.trivet.mount;
 
 import dev.trivet.jvm.NativeCrypto;
-import dev.trivet.mount.process.MountOrders;
-import dev.trivet.mount.process.ParentLink;
 import dev.trivet.mount.kernel.MountOptions;
+import dev.trivet.mount.process.ChildMountConfig;
+import dev.trivet.mount.process.ParentLink;
 import java.nio.file.Path;
 
 /** The main class of the child process of a {@link VolumeMount}. */
@@ -15,7 +15,7 @@ final class MountMain {
     ParentLink.run(
         order ->
             LocalMount.open(
-                MountOrders.connect(order.getClient()),
+                ChildMountConfig.connect(order.getClient()),
                 order.getVolume(),
                 Path.of(order.getMountpoint()),
                 order.getHolder(),

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class MountRecord {
   private static final Logger LOG = LoggerFactory.getLogger(MountRecord.class);
-  private static final Path FOLDER = Path.of("/run/trivet/mounts");
+  private static final Path DIRECTORY = Path.of("/run/trivet/mounts");
   private static final String OWN_PROCESS = Long.toString(ProcessHandle.current().pid());
 
   private final Path file;
@@ -28,13 +28,13 @@ final class MountRecord {
 
   static MountRecord of(Path mountpoint) {
     String name = URLEncoder.encode(mountpoint.toString(), StandardCharsets.UTF_8);
-    return new MountRecord(FOLDER.resolve(name));
+    return new MountRecord(DIRECTORY.resolve(name));
   }
 
   /** Records this process. */
   void write() {
     try {
-      Files.createDirectories(FOLDER);
+      Files.createDirectories(DIRECTORY);
       Files.deleteIfExists(endRequest());
       Files.writeString(file, OWN_PROCESS);
     } catch (IOException e) {

@@ -5,13 +5,13 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.MetricsPage;
-import dev.trivet.mount.process.ChildJvm;
-import dev.trivet.mount.process.ChildMount;
-import dev.trivet.mount.process.MountOrders;
-import dev.trivet.mount.process.ServedMount;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.kernel.SimulatedKernel;
+import dev.trivet.mount.process.ChildJvm;
+import dev.trivet.mount.process.ChildMount;
+import dev.trivet.mount.process.ChildMountConfig;
+import dev.trivet.mount.process.ServedMount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ public final class VolumeMount implements AutoCloseable {
       return openInProcess(client, volume, mountpoint, holder, budget, options);
     }
     return new VolumeMount(
-        ChildMount.open(jvm, MountOrders.of(client, volume, mountpoint, holder, options)));
+        ChildMount.open(jvm, ChildMountConfig.of(client, volume, mountpoint, holder, options)));
   }
 
   /** For tests: a mount in this process, with another time to live. */

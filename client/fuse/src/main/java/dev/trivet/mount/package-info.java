@@ -3,8 +3,8 @@
  *
  * <p>Start at {@link dev.trivet.mount.VolumeMount}. It joins the file system of {@code
  * dev.trivet.files} to the {@link dev.trivet.mount.kernel kernel}, whose requests {@code
- * dev.trivet.mount.requests} decodes. On a shared volume, {@code dev.trivet.mount.shared}
- * keeps the kernel's caches coherent.
+ * dev.trivet.mount.requests} decodes. On a shared volume, {@code dev.trivet.mount.shared} keeps the
+ * kernel's caches coherent.
  *
  * <p>During an outage calls wait without a limit, and so they do while it is unknown whether the
  * session still lives. Once the session is over the mount is fenced: every request fails with EIO

@@ -92,16 +92,16 @@ final class BlobUpload {
       if (wasTaken) {
         call.halfClose();
       }
-      PutBlobResponse answer = call.receive(wasTaken);
-      if (answer == null) {
+      PutBlobResponse response = call.receive(wasTaken);
+      if (response == null) {
         throw ErrorCode.OUTCOME_UNKNOWN.exception("the node closed the upload without a response");
       }
       if (!wasTaken) {
         throw ErrorCode.INTERNAL.exception("the node responded before the upload was complete");
       }
       String name = header.getBucket() + "/" + header.getKey();
-      Digests.require(digest, answer.getManifest().getSha256(), "what was sent as " + name);
-      return answer.getManifest();
+      Digests.require(digest, response.getManifest().getSha256(), "what was sent as " + name);
+      return response.getManifest();
     }
   }
 }

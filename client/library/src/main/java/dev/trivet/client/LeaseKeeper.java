@@ -212,18 +212,18 @@ final class LeaseKeeper implements AutoCloseable {
    */
   private void ended(Stream ending, @Nullable TrivetException refusal) {
     List<Kept> unanswered;
-    Kept refused;
+    Kept rejected;
     synchronized (this) {
       if (stream != ending) {
         return;
       }
       stream = null;
-      refused = refusal == null ? null : kept.get(ending.unanswered.peek());
+      rejected = refusal == null ? null : kept.get(ending.unanswered.peek());
       unanswered = kept.values().stream().filter(entry -> entry.sentNanos != 0).toList();
       unanswered.forEach(entry -> entry.sentNanos = 0);
     }
-    if (refusal != null && refused != null) {
-      lose(refused, refusal);
+    if (refusal != null && rejected != null) {
+      lose(rejected, refusal);
     }
     for (Kept entry : unanswered) {
       Kept again = new Kept(entry.lease);
@@ -235,7 +235,7 @@ final class LeaseKeeper implements AutoCloseable {
       }
       // No backoff after a rejection: it removes a lease, and many backoffs would expire the
       // others.
-      later(again, refused == null ? PAUSE_MILLIS : 0);
+      later(again, rejected == null ? PAUSE_MILLIS : 0);
     }
   }
 

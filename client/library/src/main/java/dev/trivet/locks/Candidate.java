@@ -70,15 +70,15 @@ final class Candidate {
    * @param face converts the handle to the type that the caller receives
    */
   <T> CompletableFuture<T> turn(Function<Held, T> face) {
-    CompletableFuture<T> answer = turn.thenApply(face);
+    CompletableFuture<T> response = turn.thenApply(face);
     var unused =
-        answer.whenComplete(
+        response.whenComplete(
             (ignored, ignoredFailure) -> {
-              if (answer.isCancelled()) {
+              if (response.isCancelled()) {
                 var unusedRevoke = leave();
               }
             });
-    return answer;
+    return response;
   }
 
   /**

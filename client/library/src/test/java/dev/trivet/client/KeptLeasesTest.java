@@ -50,7 +50,7 @@ final class KeptLeasesTest {
   @Test
   void aLeaseThatMayNotBeRenewedIsLostAlone() {
     // After a failure they are sent again in the order of their numbers.
-    leases.refuse(1);
+    leases.reject(1);
     var _ = client.leases().grantAsync(6, 1).join();
     var _ = client.leases().grantAsync(6, 2).join();
 

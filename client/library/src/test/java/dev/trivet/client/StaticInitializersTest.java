@@ -19,7 +19,12 @@ import org.junit.jupiter.api.Tag;
  * An initializer on a platform thread that needs the same lock then deadlocks.
  */
 @AnalyzeClasses(
-    packages = {"dev.trivet.client", "dev.trivet.locks", "dev.trivet.mount", "dev.trivet.driver.docker"},
+    packages = {
+      "dev.trivet.client",
+      "dev.trivet.locks",
+      "dev.trivet.mount",
+      "dev.trivet.driver.docker"
+    },
     importOptions = ImportOption.DoNotIncludeTests.class)
 @Tag("slow")
 final class StaticInitializersTest {

@@ -40,7 +40,7 @@ final class UnsteadyLeases extends LeaseGrpc.LeaseImplBase {
   }
 
   /** Denies renewals of this lease. The error is sent only after the next renewal has arrived. */
-  void refuse(long id) {
+  void reject(long id) {
     refused = id;
   }
 

@@ -15,13 +15,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.BindMounts;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.mount.resume.ResumeFile;
-import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.proto.api.GetAttributesRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.csi.CreateVolumeRequest;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.docker.http.Json;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.state.cluster.FeatureLevel;
-import dev.trivet.docker.http.Daemon;
-import dev.trivet.docker.http.DaemonAddress;
-import dev.trivet.docker.http.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package dev.trivet.installer.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.docker.http.Json;
+import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.installer.compose.ComposeProject;
 import dev.trivet.installer.compose.Program;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package dev.trivet.installer.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.local.LocalCluster;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.installer.compose.Program;
+import dev.trivet.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

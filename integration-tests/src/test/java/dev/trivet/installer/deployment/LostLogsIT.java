@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.trivet.installer.commands.DataMove;
 import dev.trivet.installer.commands.Installation;
+import dev.trivet.installer.commands.Maintenance;
 import dev.trivet.installer.commands.Removal;
+import dev.trivet.installer.commands.RepositorySetup;
 import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.commands.Upgrade;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
-import dev.trivet.installer.commands.DataMove;
-import dev.trivet.installer.commands.Maintenance;
-import dev.trivet.installer.commands.RepositorySetup;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -3,9 +3,9 @@ package dev.trivet.installer.deployment;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.node.InProcessCluster;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.installer.stack.StackFiles;
+import dev.trivet.node.InProcessCluster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -91,7 +91,8 @@ final class StandInSwarm {
     return open(daemon(1), isDirect, isDryRun, lines);
   }
 
-  SwarmSession open(DaemonAddress manager, boolean isDirect, boolean isDryRun, Consumer<String> lines) {
+  SwarmSession open(
+      DaemonAddress manager, boolean isDirect, boolean isDryRun, Consumer<String> lines) {
     return new SwarmSession(
         new SwarmSession.Options(
             manager,

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.installer.commands.DataMove;
 import dev.trivet.installer.commands.Installation;
+import dev.trivet.installer.commands.Maintenance;
 import dev.trivet.installer.commands.Removal;
 import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.commands.Upgrade;
-import dev.trivet.installer.commands.DataMove;
-import dev.trivet.installer.commands.Maintenance;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

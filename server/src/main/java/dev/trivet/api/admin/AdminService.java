@@ -46,12 +46,12 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.alarms.SpaceAlarms;
 import dev.trivet.state.backup.BackupRuns;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.members.MemberReservations;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
@@ -294,13 +294,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     if (part.hasEnd()) {
       try (ReadView view = store.view()) {
         part.getEndBuilder()
-            .setRevisionBump(LostNumbers.countFor(view, part.getEnd().getRevisionBump()));
+            .setRevisionBump(CounterBump.countFor(view, part.getEnd().getRevisionBump()));
       }
     } else {
       try {
         authInterceptor.caller().requireRoot();
-      } catch (TrivetException refusal) {
-        observer.onError(Statuses.of(refusal));
+      } catch (TrivetException rejection) {
+        observer.onError(Statuses.of(rejection));
         return;
       }
     }

@@ -7,9 +7,9 @@ import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.grpc.CertificateName;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.EndToken;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.Leadership;
@@ -106,7 +106,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
     settle(callerCredential);
     try (ReadView view = store.view()) {
-      String user = requireAsker(callerCredential, view, rules()).getUser();
+      String user = requirePrincipal(callerCredential, view, rules()).getUser();
       return Context.current()
           .withValue(CALLER, new Caller(this, new CallerCredential.Certificate(user)));
     }
@@ -122,7 +122,7 @@ public final class AuthInterceptor implements ServerInterceptor {
       return "";
     }
     try (ReadView view = store.viewAtOnce()) {
-      return view == null ? "" : requireAsker(credential, view, rules()).getUser();
+      return view == null ? "" : requirePrincipal(credential, view, rules()).getUser();
     } catch (TrivetException | StoreException _) {
       return "";
     }
@@ -167,8 +167,8 @@ public final class AuthInterceptor implements ServerInterceptor {
     Context admitted;
     try {
       admitted = admit(requiredAccess, callerCredential);
-    } catch (TrivetException refusal) {
-      Statuses.close(call, refusal);
+    } catch (TrivetException rejection) {
+      Statuses.close(call, rejection);
       return new ServerCall.Listener<>() {};
     }
     return Contexts.interceptCall(admitted, call, headers, next);
@@ -287,7 +287,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     Calls.awaitBarrier(log.readBarrier());
     try (ReadView view = store.view()) {
       if (FeatureLevel.in(view) < FeatureLevel.VERSION_0_7
-          || tokens.asker(token, view, rules()) == null) {
+          || tokens.principal(token, view, rules()) == null) {
         return;
       }
     }
@@ -308,22 +308,25 @@ public final class AuthInterceptor implements ServerInterceptor {
    *
    * @throws TrivetException INVALID_AUTH_TOKEN, AUTH_REVISION_OLD
    */
-  Asker requireAsker(CallerCredential callerCredential, Rows rows, AccessRules current) {
+  Principal requirePrincipal(CallerCredential callerCredential, Rows rows, AccessRules current) {
     return switch (callerCredential) {
-      case CallerCredential.None() -> Asker.getDefaultInstance();
+      case CallerCredential.None() -> Principal.getDefaultInstance();
       case CallerCredential.Token(String text) -> {
-        Asker asker = tokens.asker(text, rows, current);
-        if (asker == null) {
+        Principal principal = tokens.principal(text, rows, current);
+        if (principal == null) {
           throw ErrorCode.INVALID_AUTH_TOKEN.exception();
         }
-        yield asker;
+        yield principal;
       }
-      case CallerCredential.Certificate certificate -> asker(certificate);
+      case CallerCredential.Certificate certificate -> principal(certificate);
     };
   }
 
-  private static Asker asker(CallerCredential.Certificate certificate) {
-    return Asker.newBuilder().setUser(certificate.user()).setAuthRevision(Long.MAX_VALUE).build();
+  private static Principal principal(CallerCredential.Certificate certificate) {
+    return Principal.newBuilder()
+        .setUser(certificate.user())
+        .setAuthRevision(Long.MAX_VALUE)
+        .build();
   }
 
   /** Completes when this node knows the credential, if any node does. */
@@ -339,16 +342,16 @@ public final class AuthInterceptor implements ServerInterceptor {
    * Reads on this thread, which may be an event loop, if a view is available at once. None is while
    * a snapshot replaces the store, and the holder of an open view may need this thread to finish.
    */
-  private <T> CompletableFuture<T> read(Function<Rows, T> question) {
+  private <T> CompletableFuture<T> read(Function<Rows, T> request) {
     ReadView view = store.viewAtOnce();
     return view == null
-        ? CompletableFuture.supplyAsync(() -> answer(store.view(), question), Calls.ASIDE)
-        : CompletableFuture.completedFuture(view).thenApply(rows -> answer(rows, question));
+        ? CompletableFuture.supplyAsync(() -> answer(store.view(), request), Calls.ASIDE)
+        : CompletableFuture.completedFuture(view).thenApply(rows -> answer(rows, request));
   }
 
-  private static <T> T answer(ReadView view, Function<Rows, T> question) {
+  private static <T> T answer(ReadView view, Function<Rows, T> request) {
     try (view) {
-      return question.apply(view);
+      return request.apply(view);
     }
   }
 
@@ -373,7 +376,7 @@ public final class AuthInterceptor implements ServerInterceptor {
       return switch (callerCredential) {
         case CallerCredential.None() -> target.propose(command);
         case CallerCredential.Certificate certificate ->
-            target.propose(command.toBuilder().setAskedBy(asker(certificate)).build());
+            target.propose(command.toBuilder().setAskedBy(principal(certificate)).build());
         case CallerCredential.Token _ ->
             target
                 .readBarrier()
@@ -388,25 +391,27 @@ public final class AuthInterceptor implements ServerInterceptor {
     private CompletableFuture<Committed> proposeFor(
         CallerCredential callerCredential, Command command) {
       return guard
-          .read(rows -> requireAsker(callerCredential, rows, command))
-          .thenCompose(asker -> target.propose(command.toBuilder().setAskedBy(asker).build()));
+          .read(rows -> requirePrincipal(callerCredential, rows, command))
+          .thenCompose(
+              principal -> target.propose(command.toBuilder().setAskedBy(principal).build()));
     }
 
-    private Asker requireAsker(CallerCredential callerCredential, Rows rows, Command command) {
+    private Principal requirePrincipal(
+        CallerCredential callerCredential, Rows rows, Command command) {
       AccessRules current = guard.rules();
-      Asker asker = guard.requireAsker(callerCredential, rows, current);
-      requireUser(command, current, asker);
-      return asker;
+      Principal principal = guard.requirePrincipal(callerCredential, rows, current);
+      requireUser(command, current, principal);
+      return principal;
     }
 
     /**
      * Requires a user for a command with a request id. Unauthenticated clients could otherwise fill
      * the deduplication table and crowd out all others.
      */
-    private static void requireUser(Command command, AccessRules current, Asker asker) {
-      ErrorCode refusal = command.hasRequest() ? current.refuseUser(asker) : null;
-      if (refusal != null) {
-        throw refusal.exception();
+    private static void requireUser(Command command, AccessRules current, Principal principal) {
+      ErrorCode rejection = command.hasRequest() ? current.rejectUser(principal) : null;
+      if (rejection != null) {
+        throw rejection.exception();
       }
     }
 

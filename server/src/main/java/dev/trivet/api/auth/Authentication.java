@@ -96,7 +96,7 @@ public final class Authentication implements AutoCloseable {
     if (!Calls.await(passwords.isRight(password, kept)) || kept == null) {
       throw ErrorCode.AUTH_FAILED.exception();
     }
-    return tokens.give(new RightPassword(user, kept, authRevision, revision, featureLevel));
+    return tokens.give(new VerifiedLogin(user, kept, authRevision, revision, featureLevel));
   }
 
   @Override

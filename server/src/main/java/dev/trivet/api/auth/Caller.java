@@ -3,8 +3,8 @@ package dev.trivet.api.auth;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.TxnRequest;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.HashedPassword;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.AuthQueries;
 import dev.trivet.state.auth.Permissions;
@@ -49,7 +49,7 @@ public final class Caller {
   }
 
   private interface Question {
-    @Nullable ErrorCode refuse(AccessRules rules, Asker asker);
+    @Nullable ErrorCode reject(AccessRules rules, Principal principal);
   }
 
   private void require(Rows rows, Question question) {
@@ -57,10 +57,10 @@ public final class Caller {
     if (!rules.isEnabled()) {
       return;
     }
-    ErrorCode refusal =
-        question.refuse(rules, authInterceptor.requireAsker(callerCredential, rows, rules));
-    if (refusal != null) {
-      throw refusal.exception();
+    ErrorCode rejection =
+        question.reject(rules, authInterceptor.requirePrincipal(callerCredential, rows, rules));
+    if (rejection != null) {
+      throw rejection.exception();
     }
   }
 
@@ -75,12 +75,12 @@ public final class Caller {
 
   /** Requires any user. May block. */
   public void requireUser() {
-    require(AccessRules::refuseUser);
+    require(AccessRules::rejectUser);
   }
 
   /** Requires the root role. May block. */
   public void requireRoot() {
-    require(AccessRules::refuseRoot);
+    require(AccessRules::rejectRoot);
   }
 
   /**
@@ -115,17 +115,17 @@ public final class Caller {
 
   /** Requires read access to a request's key range. */
   public void requireRead(Rows rows, ByteString key, ByteString end) {
-    require(rows, (rules, asker) -> rules.refuseRead(asker, key, end));
+    require(rows, (rules, principal) -> rules.rejectRead(principal, key, end));
   }
 
   /** Requires read access to everything in a read-only transaction. */
   public void requireReads(Rows rows, TxnRequest request) {
-    require(rows, (rules, asker) -> Permissions.refuseReads(rules, rows, asker, request));
+    require(rows, (rules, principal) -> Permissions.rejectReads(rules, rows, principal, request));
   }
 
   /** Requires read access to the keys attached to a lease. */
   public void requireKeysOf(Rows rows, long lease) {
-    require(rows, (rules, asker) -> Permissions.refuseKeysOf(rules, rows, asker, lease));
+    require(rows, (rules, principal) -> Permissions.rejectKeysOf(rules, rows, principal, lease));
   }
 
   /**
@@ -133,7 +133,7 @@ public final class Caller {
    * it.
    */
   public void requireRenewal(Rows rows, long lease) {
-    require(rows, (rules, asker) -> Permissions.refuseRenewal(rules, rows, asker, lease));
+    require(rows, (rules, principal) -> Permissions.rejectRenewal(rules, rows, principal, lease));
   }
 
   /**
@@ -143,14 +143,14 @@ public final class Caller {
   public void requireKeysOfAllLeases(Rows rows) {
     require(
         rows,
-        (rules, asker) -> {
-          if (rules.refuseRoot(asker) == null) {
+        (rules, principal) -> {
+          if (rules.rejectRoot(principal) == null) {
             return null;
           }
           for (long lease : LeaseQueries.ids(rows)) {
-            ErrorCode refusal = Permissions.refuseKeysOf(rules, rows, asker, lease);
-            if (refusal != null) {
-              return refusal;
+            ErrorCode rejection = Permissions.rejectKeysOf(rules, rows, principal, lease);
+            if (rejection != null) {
+              return rejection;
             }
           }
           return null;
@@ -161,22 +161,25 @@ public final class Caller {
   public void requireRootOrUser(Rows rows, String user) {
     require(
         rows,
-        (rules, asker) ->
-            !user.isEmpty() && asker.getUser().equals(user) ? null : rules.refuseRoot(asker));
+        (rules, principal) ->
+            !user.isEmpty() && principal.getUser().equals(user)
+                ? null
+                : rules.rejectRoot(principal));
   }
 
   /** Requires the caller to have the root role or this role. */
   public void requireRootOrRole(Rows rows, String role) {
     require(
         rows,
-        (rules, asker) -> rules.hasRole(asker.getUser(), role) ? null : rules.refuseRoot(asker));
+        (rules, principal) ->
+            rules.hasRole(principal.getUser(), role) ? null : rules.rejectRoot(principal));
   }
 
   /** The caller's user name; empty if it has none or authentication is off. */
   public String userName(Rows rows) {
     AccessRules rules = authInterceptor.rules();
     return rules.isEnabled()
-        ? authInterceptor.requireAsker(callerCredential, rows, rules).getUser()
+        ? authInterceptor.requirePrincipal(callerCredential, rows, rules).getUser()
         : "";
   }
 
@@ -186,21 +189,21 @@ public final class Caller {
     if (!rules.isEnabled()) {
       return null;
     }
-    Asker asker = authInterceptor.requireAsker(callerCredential, rows, rules);
-    return rules.refuseRoot(asker) == null ? null : asker.getUser();
+    Principal principal = authInterceptor.requirePrincipal(callerCredential, rows, rules);
+    return rules.rejectRoot(principal) == null ? null : principal.getUser();
   }
 
   /** The caller's access to the volumes and buckets in these rows. Requires a valid user. */
   public StorageAccess storage(Rows rows) {
     AccessRules rules = authInterceptor.rules();
-    Asker asker =
+    Principal principal =
         rules.isEnabled()
-            ? authInterceptor.requireAsker(callerCredential, rows, rules)
-            : Asker.getDefaultInstance();
-    ErrorCode refusal = rules.refuseUser(asker);
-    if (refusal != null) {
-      throw refusal.exception();
+            ? authInterceptor.requirePrincipal(callerCredential, rows, rules)
+            : Principal.getDefaultInstance();
+    ErrorCode rejection = rules.rejectUser(principal);
+    if (rejection != null) {
+      throw rejection.exception();
     }
-    return new StorageAccess(rules, rows, asker);
+    return new StorageAccess(rules, rows, principal);
   }
 }

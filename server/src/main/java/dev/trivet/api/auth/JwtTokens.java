@@ -1,8 +1,8 @@
 package dev.trivet.api.auth;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.store.Rows;
@@ -43,7 +43,7 @@ final class JwtTokens implements Tokens {
   }
 
   @Override
-  public AuthResult give(RightPassword password) {
+  public AuthResult give(VerifiedLogin password) {
     long ends = clock.instant().plus(timeToLive).toEpochMilli();
     Jwt token = new Jwt(password.user(), password.authRevision(), Long.MIN_VALUE, ends);
     return AuthResult.newBuilder()
@@ -53,18 +53,18 @@ final class JwtTokens implements Tokens {
   }
 
   @Override
-  public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
+  public @Nullable Principal principal(String token, Rows rows, AccessRules rules) {
     Jwt said = verified(token);
     if (said == null) {
       return null;
     }
-    Asker asker =
-        Asker.newBuilder().setUser(said.user()).setAuthRevision(said.authRevision()).build();
-    ErrorCode refusal = rules.refuseRevision(asker);
-    if (refusal != null) {
-      throw refusal.exception();
+    Principal principal =
+        Principal.newBuilder().setUser(said.user()).setAuthRevision(said.authRevision()).build();
+    ErrorCode rejection = rules.rejectRevision(principal);
+    if (rejection != null) {
+      throw rejection.exception();
     }
-    return asker;
+    return principal;
   }
 
   @Override

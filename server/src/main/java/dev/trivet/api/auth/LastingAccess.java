@@ -1,7 +1,7 @@
 package dev.trivet.api.auth;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ public final class LastingAccess {
   record Login(ByteString salt, long tokenId) {}
 
   private final Supplier<AccessRules> rules;
-  private final Asker asker;
+  private final Principal principal;
   private final @Nullable Login login;
   private final ByteString key;
   private final ByteString end;
@@ -33,7 +33,7 @@ public final class LastingAccess {
       ByteString key,
       ByteString end) {
     this.rules = rules;
-    this.asker = Asker.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE).build();
+    this.principal = Principal.newBuilder().setUser(user).setAuthRevision(Long.MAX_VALUE).build();
     this.login = login;
     this.key = key;
     this.end = end;
@@ -46,9 +46,9 @@ public final class LastingAccess {
     if (current.equals(checked) || current.equals(AccessRules.CLOSED)) {
       return false;
     }
-    if (current.refuseRead(asker, key, end) != null
+    if (current.rejectRead(principal, key, end) != null
         || (login != null
-            && current.hasEndedLogin(asker.getUser(), login.salt(), login.tokenId()))) {
+            && current.hasEndedLogin(principal.getUser(), login.salt(), login.tokenId()))) {
       return true;
     }
     checked = current;

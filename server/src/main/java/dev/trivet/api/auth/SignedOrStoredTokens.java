@@ -1,7 +1,7 @@
 package dev.trivet.api.auth;
 
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Rows;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Signed tokens for clients, and stored ones for the console, because a logout must end them. */
 record SignedOrStoredTokens(Tokens signed, Tokens stored) implements Tokens {
   @Override
-  public AuthResult give(RightPassword password) {
+  public AuthResult give(VerifiedLogin password) {
     // A node of an older version accepts only signed tokens.
     boolean isStored =
         Authentication.IS_SESSION.get() && password.featureLevel() >= FeatureLevel.VERSION_0_7;
@@ -18,8 +18,8 @@ record SignedOrStoredTokens(Tokens signed, Tokens stored) implements Tokens {
   }
 
   @Override
-  public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
-    return kindOf(token).asker(token, rows, rules);
+  public @Nullable Principal principal(String token, Rows rows, AccessRules rules) {
+    return kindOf(token).principal(token, rows, rules);
   }
 
   @Override

@@ -2,10 +2,10 @@ package dev.trivet.api.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.IssueToken;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RenewToken;
 import dev.trivet.proto.log.TokenRecord;
 import dev.trivet.replicate.CommandLog;
@@ -51,7 +51,7 @@ final class SimpleTokens implements Tokens {
   }
 
   @Override
-  public AuthResult give(RightPassword password) {
+  public AuthResult give(VerifiedLogin password) {
     String secret = secret();
     IssueToken.Builder command =
         IssueToken.newBuilder().setUser(password.user()).setSalt(password.kept().getSalt());
@@ -78,14 +78,17 @@ final class SimpleTokens implements Tokens {
   }
 
   @Override
-  public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
+  public @Nullable Principal principal(String token, Rows rows, AccessRules rules) {
     long id = idOf(token);
     TokenRecord known = id == 0 ? null : AuthTokens.find(rows, id);
     if (known == null || !isSame(known, token)) {
       return null;
     }
     maybeRenew(known, rows);
-    return Asker.newBuilder().setUser(known.getUser()).setAuthRevision(rules.revision()).build();
+    return Principal.newBuilder()
+        .setUser(known.getUser())
+        .setAuthRevision(rules.revision())
+        .build();
   }
 
   @Override

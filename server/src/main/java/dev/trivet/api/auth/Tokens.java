@@ -1,7 +1,7 @@
 package dev.trivet.api.auth;
 
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.store.Rows;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ interface Tokens {
    * @throws dev.trivet.errors.TrivetException AUTH_FAILED when the password was changed meanwhile;
    *     AUTH_NOT_ENABLED, TOO_MANY_REQUESTS, AUTH_VERIFY_ONLY
    */
-  AuthResult give(RightPassword password);
+  AuthResult give(VerifiedLogin password);
 
   /**
    * The principal of a token, or null if the token is invalid.
@@ -23,7 +23,7 @@ interface Tokens {
    * @param rules read after the rows were opened
    * @throws dev.trivet.errors.TrivetException AUTH_REVISION_OLD
    */
-  @Nullable Asker asker(String token, Rows rows, AccessRules rules);
+  @Nullable Principal principal(String token, Rows rows, AccessRules rules);
 
   /**
    * Whether the token may be valid although this node does not know it yet, because it is lagging.

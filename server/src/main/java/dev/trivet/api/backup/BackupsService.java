@@ -9,9 +9,9 @@ import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.space.SpaceMonitor;
 import dev.trivet.api.volumes.FlushBarrier;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.backup.AddExtent;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupsGrpc;
@@ -34,14 +34,14 @@ import dev.trivet.proto.snapshot.SnapshotHead;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.backup.BackupHistory;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.backup.RowRanges;
 import dev.trivet.state.backup.content.BackupExport;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.layout.Layout;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
@@ -207,7 +207,7 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
               finish
                   .getFinishBuilder()
                   .setRevisionBump(
-                      LostNumbers.countFor(view, request.getFinish().getRevisionBump()));
+                      CounterBump.countFor(view, request.getFinish().getRevisionBump()));
             }
             return propose(log, finish.build());
           }

@@ -14,7 +14,7 @@ import dev.trivet.proto.standby.StandbyStatus;
 import dev.trivet.proto.standby.StandbyStatus.Phase;
 import dev.trivet.proto.standby.StandbyStep;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -89,7 +89,7 @@ public final class StandbyService extends StandbyGrpc.StandbyImplBase {
         () -> {
           Promotion.Builder promotion = request.toBuilder();
           try (ReadView view = store.view()) {
-            promotion.setRevisionBump(LostNumbers.countFor(view, request.getRevisionBump()));
+            promotion.setRevisionBump(CounterBump.countFor(view, request.getRevisionBump()));
           }
           for (int poll = 0; poll < PROMOTION_POLLS; poll++) {
             StandbyStatus status =

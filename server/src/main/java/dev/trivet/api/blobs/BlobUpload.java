@@ -21,7 +21,7 @@ import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.ObjectConditions;
-import dev.trivet.state.objects.ObjectForms;
+import dev.trivet.state.objects.ObjectValidation;
 import dev.trivet.store.ReadView;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +92,7 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
         Manifest.newBuilder()
             .setSha256(ByteString.copyFrom(new byte[DIGEST_BYTES]))
             .setIsInline(true);
-    Outcome malformed = ObjectForms.refuseForm(commit(empty).build());
+    Outcome malformed = ObjectValidation.rejectForm(commit(empty).build());
     if (malformed != null) {
       throw Statuses.ofRefusal(malformed.getRefusal());
     }

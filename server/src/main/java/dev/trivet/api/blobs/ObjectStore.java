@@ -12,8 +12,8 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Content;
 import dev.trivet.proto.blobs.ObjectCommand;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.state.auth.AccessRules;
@@ -68,7 +68,7 @@ public final class ObjectStore {
 
   /** What a requester may do in these rows. */
   public BucketAccess access(Rows rows, Requester requester) {
-    return new BucketAccess(rules.get(), rows, requester.asker(), requester.grants());
+    return new BucketAccess(rules.get(), rows, requester.principal(), requester.grants());
   }
 
   /** Authorized queries, valid as long as the rows are. */
@@ -103,9 +103,9 @@ public final class ObjectStore {
   }
 
   private void requireNoDeny(Rows rows, Caller caller, List<AccessRequest> actions) {
-    Asker asker = caller.storage(rows).caller();
-    BucketAccess access = access(rows, new Requester(asker, List.of()));
-    actions.forEach(action -> policies.requireNoDeny(rows, asker.getUser(), access, action));
+    Principal principal = caller.storage(rows).caller();
+    BucketAccess access = access(rows, new Requester(principal, List.of()));
+    actions.forEach(action -> policies.requireNoDeny(rows, principal.getUser(), access, action));
   }
 
   /** The same for a command that is about to be proposed. */

@@ -84,13 +84,13 @@ public final class ObjectWriter {
     command.clearGrants().addAllGrants(caller.grants());
     command.clearEvaluatedTags().addAllEvaluatedTags(caller.evaluatedTags());
     Command.Builder signed = Command.newBuilder().setObject(command);
-    if (!caller.asker().getUser().isEmpty()) {
-      signed.setAskedBy(caller.asker());
+    if (!caller.principal().getUser().isEmpty()) {
+      signed.setAskedBy(caller.principal());
     }
     Outcome outcome = Calls.await(gate.propose(RequestIds.numbered(signed).build())).outcome();
     if (outcome.hasRefusal()) {
-      Refusal refusal = outcome.getRefusal();
-      throw ErrorCode.valueOf(refusal.getCode()).exception(refusal.getMessage());
+      Refusal rejection = outcome.getRefusal();
+      throw ErrorCode.valueOf(rejection.getCode()).exception(rejection.getMessage());
     }
     return outcome.getObject();
   }

@@ -1,7 +1,7 @@
 package dev.trivet.api.console;
 
 import dev.trivet.api.gateway.GatewayMethod;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.http.HttpHandler;
 import dev.trivet.api.port.http.StreamingHttpHandler;
 import dev.trivet.peer.Member;
@@ -120,7 +120,7 @@ public final class WebConsole {
   }
 
   /** Returns the same services, with the console's routes added. */
-  public Served addTo(Served served) {
+  public PortServices addTo(PortServices served) {
     List<BindableService> services = new ArrayList<>(served.services());
     services.addAll(ownServices);
     Map<String, GatewayMethod> methods = GatewayMethod.byName(services, interceptors);
@@ -152,7 +152,7 @@ public final class WebConsole {
     ConsoleAssets assets = new ConsoleAssets();
     handlers.put("/ui", assets);
     handlers.put(ROOT, assets);
-    return new Served(
+    return new PortServices(
         served.services(),
         served.interceptors(),
         handlers,

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  */
 public final class LeaderWait {
   /** Longer than an election, and short enough to try another node afterwards. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
    * Retries are frequent for this long, the duration of a leadership transfer, so that they do not
@@ -104,7 +104,7 @@ public final class LeaderWait {
                         if (failure == null) {
                           result.complete(value);
                         } else if (isAmong(passing, failure)
-                            && System.nanoTime() - begin < PATIENCE_NANOS) {
+                            && System.nanoTime() - begin < TIMEOUT_NANOS) {
                           again(step, passing, begin, result);
                         } else {
                           fail(result, passing, ofTheCluster(passing, failure));

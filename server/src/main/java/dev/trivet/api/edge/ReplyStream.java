@@ -1,7 +1,7 @@
 package dev.trivet.api.edge;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.Conditions;
+import dev.trivet.errors.ErrorCode;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;

@@ -8,9 +8,9 @@ import dev.trivet.proto.api.ObjectsGrpc;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.LeaseGrpc;
-import dev.trivet.proto.transfers.TransfersGrpc;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.RequestId;
+import dev.trivet.proto.transfers.TransfersGrpc;
 import dev.trivet.proto.volumes.VolumeSnapshotsGrpc;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -124,8 +124,8 @@ public final class RequestIds implements ServerInterceptor {
   }
 
   private static <Q, A> ServerCall.Listener<Q> refused(
-      ServerCall<Q, A> call, TrivetException refusal) {
-    Statuses.close(call, refusal);
+      ServerCall<Q, A> call, TrivetException rejection) {
+    Statuses.close(call, rejection);
     return new ServerCall.Listener<>() {};
   }
 

@@ -56,23 +56,23 @@ public final class Statuses {
 
   /** Ends a call with the status for an exception. */
   public static void close(ServerCall<?, ?> call, Throwable thrown) {
-    StatusRuntimeException refusal = of(thrown);
-    Metadata trailers = refusal.getTrailers();
-    call.close(refusal.getStatus(), trailers == null ? new Metadata() : trailers);
+    StatusRuntimeException rejection = of(thrown);
+    Metadata trailers = rejection.getTrailers();
+    call.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
   }
 
   /** The status for a rejection by the state machine. */
-  public static StatusRuntimeException ofRefusal(Refusal refusal) {
-    ErrorCode code = rowNamed(refusal.getCode());
+  public static StatusRuntimeException ofRefusal(Refusal rejection) {
+    ErrorCode code = rowNamed(rejection.getCode());
     if (code == null) {
       LOG.error(
           getMarker("Statuses.a-refusal-names-which-is-no-row-of-errorcode"),
           "a rejection has the unknown error code '{}': {}",
-          refusal.getCode(),
-          refusal);
+          rejection.getCode(),
+          rejection);
       return build(ErrorCode.INTERNAL, ErrorCode.INTERNAL.text());
     }
-    return build(code, refusal.getMessage());
+    return build(code, rejection.getMessage());
   }
 
   /**

@@ -174,8 +174,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private CompletableFuture<HashedPassword> hashedElsewhere(String base64) {
     try {
       return CompletableFuture.completedFuture(authentication.passwords().hashedElsewhere(base64));
-    } catch (TrivetException refusal) {
-      return CompletableFuture.failedFuture(refusal);
+    } catch (TrivetException rejection) {
+      return CompletableFuture.failedFuture(rejection);
     }
   }
 

@@ -275,8 +275,8 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
     try {
       check(request, form);
       return false;
-    } catch (TrivetException refusal) {
-      observer.onError(Statuses.of(refusal));
+    } catch (TrivetException rejection) {
+      observer.onError(Statuses.of(rejection));
       return true;
     }
   }
@@ -285,8 +285,8 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
       Q request, Consumer<Q> form, Command.Builder command) {
     try {
       check(request, form);
-    } catch (TrivetException refusal) {
-      return CompletableFuture.failedFuture(refusal);
+    } catch (TrivetException rejection) {
+      return CompletableFuture.failedFuture(rejection);
     }
     return log.propose(RequestIds.numbered(command).build());
   }

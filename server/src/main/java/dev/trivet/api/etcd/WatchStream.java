@@ -120,21 +120,21 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     String forbidden = "";
     try {
       access = caller.requireRead(keys.from(), keys.end());
-    } catch (TrivetException refusal) {
-      if (NOT_NOW.contains(refusal.code().grpcCode())) {
+    } catch (TrivetException rejection) {
+      if (NOT_NOW.contains(rejection.code().grpcCode())) {
         reconnect("this node cannot check watch permissions right now; use another node");
         return;
       }
-      forbidden = Statuses.inGo(refusal.code());
+      forbidden = Statuses.inGo(rejection.code());
     }
     // Read only now: the node may have applied many entries meanwhile, including a compaction.
     long revision = source.currentRevision();
     if (request.getStartRevision() < 0) {
-      refuse(revision, source.compactedRevision(), ErrorCode.COMPACTED.text());
+      reject(revision, source.compactedRevision(), ErrorCode.COMPACTED.text());
     } else if (access == null) {
-      refuse(revision, 0, forbidden);
+      reject(revision, 0, forbidden);
     } else if (keys.isEmpty()) {
-      refuse(revision, 0, "mvcc: watcher range is empty");
+      reject(revision, 0, "mvcc: watcher range is empty");
     } else {
       add(request, keys, revision, access);
     }
@@ -172,7 +172,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
     long id = request.getWatchId();
     if (id != 0 && watches.containsKey(id)) {
-      refuse(revision, 0, "mvcc: duplicate watch ID provided on the WatchStream");
+      reject(revision, 0, "mvcc: duplicate watch ID provided on the WatchStream");
       return;
     }
     if (id == 0) {
@@ -186,7 +186,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     try {
       watching.watch = hub.watch(keys, start, watching);
     } catch (TrivetException e) {
-      refuse(revision, 0, e.code().text());
+      reject(revision, 0, e.code().text());
       return;
     }
     watches.put(id, watching);
@@ -198,7 +198,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
             .build());
   }
 
-  private synchronized void refuse(long revision, long compacted, String reason) {
+  private synchronized void reject(long revision, long compacted, String reason) {
     send(
         WatchResponse.newBuilder()
             .setHeader(headers.of(revision))

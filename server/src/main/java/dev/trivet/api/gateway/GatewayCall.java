@@ -217,7 +217,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     if (over.cancellationCause() instanceof TimeoutException && isOver.compareAndSet(false, true)) {
       isCancelled = true;
       Status status = Statuses.of(TimeLimits.passed()).getStatus();
-      outbound.execute(() -> endAnswer(status, new Metadata()));
+      outbound.execute(() -> endResponse(status, new Metadata()));
       inbound(() -> listener.onCancel());
     }
   }
@@ -231,11 +231,11 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
    * responses also covers their encoded text.
    */
   @Override
-  public void sendMessage(A answer) {
+  public void sendMessage(A response) {
     if (isOver.get()) {
       return;
     }
-    Message message = (Message) answer;
+    Message message = (Message) response;
     long bytes = message.getSerializedSize();
     unsentBytes.addAndGet(bytes);
     CountDownLatch made = new CountDownLatch(1);
@@ -270,7 +270,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     } finally {
       if (!isWritten) {
         isCancelled = true;
-        endAnswer(JsonErrors.internal("failed to encode the response as JSON"), new Metadata());
+        endResponse(JsonErrors.internal("failed to encode the response as JSON"), new Metadata());
         if (isOver.compareAndSet(false, true)) {
           inbound(() -> listener.onCancel());
           context.cancel(null);
@@ -279,7 +279,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     }
   }
 
-  private void endAnswer(Status status, Metadata trailers) {
+  private void endResponse(Status status, Metadata trailers) {
     if (!isAnswered) {
       isAnswered = true;
       reply.close(httpResponseStream, status, trailers);
@@ -289,7 +289,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   @Override
   public void close(Status status, Metadata trailers) {
     if (isOver.compareAndSet(false, true)) {
-      outbound.execute(() -> endAnswer(status, trailers));
+      outbound.execute(() -> endResponse(status, trailers));
       inbound(
           () -> {
             context.cancel(null);

@@ -45,9 +45,9 @@ final class JsonMethod implements StreamingHttpHandler {
     Context.CancellableContext context;
     try {
       context = TimeLimits.context(call.headers().get("grpc-timeout"));
-    } catch (TrivetException refusal) {
+    } catch (TrivetException rejection) {
       httpResponseStream.whole(
-          JsonErrors.of(refusal.code().grpcCode(), String.valueOf(refusal.getMessage())));
+          JsonErrors.of(rejection.code().grpcCode(), String.valueOf(rejection.getMessage())));
       return HttpListener.NONE;
     }
     return method.start(

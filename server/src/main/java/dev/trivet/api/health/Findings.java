@@ -31,7 +31,7 @@ final class Findings {
 
   static List<Finding> ofSpace(ClusterStatusResponse status, boolean hasAlarm) {
     // With a layout, new data avoids a full member as long as three others have room.
-    boolean hasRoomElsewhere =
+    boolean hasSpaceElsewhere =
         status.hasLayout() && status.getSpace().getAvailableBytes() >= FULL_BYTES;
     List<String> full = new ArrayList<>();
     List<String> low = new ArrayList<>();
@@ -40,7 +40,7 @@ final class Findings {
         continue;
       }
       if (member.getDiskAvailableBytes() < FULL_BYTES) {
-        (hasRoomElsewhere ? low : full).add(member.getName());
+        (hasSpaceElsewhere ? low : full).add(member.getName());
       } else if (member.getDiskAvailableBytes() < member.getDiskTotalBytes() / LOW_DISK_PARTS) {
         low.add(member.getName());
       }

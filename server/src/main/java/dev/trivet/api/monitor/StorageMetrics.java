@@ -1,14 +1,14 @@
 package dev.trivet.api.monitor;
 
-import dev.trivet.api.services.SurvivalCheck;
 import dev.trivet.api.metrics.RequestMetrics;
 import dev.trivet.api.metrics.Traffic;
+import dev.trivet.api.services.SurvivalCheck;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.posix.FileLimits;
-import dev.trivet.proto.services.ServiceCheck;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.services.ServiceCheck;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.VolumeQueries;

@@ -73,13 +73,13 @@ public final class ClientPort implements AutoCloseable {
    */
   private static final Duration SILENCE = Duration.ofMinutes(1);
 
-  private static final long PING_ANSWER_SECONDS = 20;
+  private static final long PING_RESPONSE_SECONDS = 20;
   private static final long CLOSE_SECONDS = 5;
 
   private final InetSocketAddress address;
   private final @Nullable Certificates certificates;
-  private final Served served;
-  private final ResponseBackpressure answers;
+  private final PortServices served;
+  private final ResponseBackpressure responses;
   private final Duration silence;
   private final @Nullable HandlerRegistry otherwise;
   private final InboundLimits limits;
@@ -91,7 +91,7 @@ public final class ClientPort implements AutoCloseable {
   /**
    * @param address with port 0, a free port is chosen
    */
-  public ClientPort(InetSocketAddress address, Served served) {
+  public ClientPort(InetSocketAddress address, PortServices served) {
     this(address, null, served);
   }
 
@@ -100,7 +100,8 @@ public final class ClientPort implements AutoCloseable {
    *
    * @param certificates null for plaintext
    */
-  public ClientPort(InetSocketAddress address, @Nullable Certificates certificates, Served served) {
+  public ClientPort(
+      InetSocketAddress address, @Nullable Certificates certificates, PortServices served) {
     this(
         address,
         certificates,
@@ -112,12 +113,13 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /** A plaintext port with its own limit on unread responses. */
-  public ClientPort(InetSocketAddress address, Served served, ResponseBackpressure answers) {
-    this(address, null, served, answers, SILENCE, InboundLimits.PROCESS, null);
+  public ClientPort(
+      InetSocketAddress address, PortServices served, ResponseBackpressure responses) {
+    this(address, null, served, responses, SILENCE, InboundLimits.PROCESS, null);
   }
 
   /** A plaintext port with a shorter ping interval. */
-  ClientPort(InetSocketAddress address, Served served, Duration silence) {
+  ClientPort(InetSocketAddress address, PortServices served, Duration silence) {
     this(
         address,
         null,
@@ -129,7 +131,7 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /** A plaintext port with its own inbound limits. */
-  public ClientPort(InetSocketAddress address, Served served, InboundLimits limits) {
+  public ClientPort(InetSocketAddress address, PortServices served, InboundLimits limits) {
     this(address, null, served, ResponseBackpressure.ofHeap(READS), SILENCE, limits, null);
   }
 
@@ -147,7 +149,7 @@ public final class ClientPort implements AutoCloseable {
     this(
         address,
         certificates,
-        new Served(List.of(), List.of(), handlers, Map.of()),
+        new PortServices(List.of(), List.of(), handlers, Map.of()),
         ResponseBackpressure.ofHeap(READS),
         SILENCE,
         InboundLimits.PROCESS,
@@ -157,12 +159,12 @@ public final class ClientPort implements AutoCloseable {
   private ClientPort(
       InetSocketAddress address,
       @Nullable Certificates certificates,
-      Served served,
-      ResponseBackpressure answers,
+      PortServices served,
+      ResponseBackpressure responses,
       Duration silence,
       InboundLimits limits,
       @Nullable HandlerRegistry otherwise) {
-    this.answers = answers;
+    this.responses = responses;
     this.silence = silence;
     this.limits = limits;
     this.address = address;
@@ -192,7 +194,7 @@ public final class ClientPort implements AutoCloseable {
             new HttpRoutes(served.handlers(), served.conversations()),
             served.origins(),
             calls,
-            answers.allBytes());
+            responses.allBytes());
     FrameConnections frames = new FrameConnections(served.frameService(), calls);
     Server server = build(connections, frames, calls, gate);
     try {
@@ -244,7 +246,7 @@ public final class ClientPort implements AutoCloseable {
             // HTTP/1.1 connections after two minutes. ProtocolDetector has its own deadline.
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .keepAliveTime(silence.toMillis(), TimeUnit.MILLISECONDS)
-            .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_RESPONSE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(MIN_PING_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .maxRstFramesPerWindow(limits.maxResets(), InboundLimits.RESET_WINDOW_SECONDS)
@@ -257,8 +259,8 @@ public final class ClientPort implements AutoCloseable {
     // gRPC calls the interceptor that was added last first.
     served.interceptors().reversed().forEach(builder::intercept);
     builder
-        .addTransportFilter(answers)
-        .intercept(answers)
+        .addTransportFilter(responses)
+        .intercept(responses)
         .intercept(new UnreadableRequests.Shares())
         .intercept(new Bundle.Giver());
     if (otherwise != null) {

@@ -11,7 +11,7 @@ import dev.trivet.proto.scrub.GetScrubRequest;
 import dev.trivet.proto.scrub.NodeScrubGrpc;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.proto.scrub.StartScrubRequest;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.Store;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -176,7 +176,7 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
   private void save(ScrubReport report) {
     try {
       Path draft = file.resolveSibling(file.getFileName() + ".new");
-      Folders.replaceFile(file, draft, ByteBuffer.wrap(report.toByteArray()));
+      Directories.replaceFile(file, draft, ByteBuffer.wrap(report.toByteArray()));
     } catch (IOException e) {
       LOG.warn(getMarker("LocalScrub.not-saved"), "failed to write {}", file, e);
     }

@@ -8,7 +8,7 @@ import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ObjectAudit;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.RowHash;
 import dev.trivet.store.Rows;
@@ -136,7 +136,7 @@ final class ReferenceCheck {
   /** Every kind of row that calls {@code ExtentReferences.retain} must be listed here. */
   private void forEachReference(Consumer<ExtentId> sink) {
     ObjectAudit.forEachReference(rows, sink);
-    SavedRows.forEachExtent(rows, (_, id) -> sink.accept(id));
+    CopyOnWriteRows.forEachExtent(rows, (_, id) -> sink.accept(id));
     for (RestoreJob job : RestoreJobs.all(rows)) {
       try (Cursor cursor = RestoreJobs.Mapping.EXTENT.scan(rows, job.getId())) {
         while (cursor.next()) {

@@ -1,17 +1,17 @@
 package dev.trivet.api.scrub;
 
+import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.Scrubber;
-import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.log.ExtentRecord;
 import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.RangeFilter;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;

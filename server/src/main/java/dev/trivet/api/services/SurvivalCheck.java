@@ -1,5 +1,7 @@
 package dev.trivet.api.services;
 
+import dev.trivet.proto.log.SessionRecord;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.services.Baseline;
 import dev.trivet.proto.services.Cause;
 import dev.trivet.proto.services.Footprints;
@@ -11,8 +13,6 @@ import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.services.Spares;
 import dev.trivet.proto.services.Swarm;
 import dev.trivet.proto.services.SwarmServer;
-import dev.trivet.proto.log.SessionRecord;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;

@@ -2,8 +2,9 @@ package dev.trivet.api.services;
 
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.DriverRole;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.log.Command;
 import dev.trivet.proto.services.CheckRequest;
 import dev.trivet.proto.services.Footprints;
 import dev.trivet.proto.services.FootprintsRequest;
@@ -13,7 +14,6 @@ import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.services.ServicesGrpc;
 import dev.trivet.proto.services.SilenceReport;
 import dev.trivet.proto.services.SilenceReports;
-import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.ServerReports;

@@ -1,5 +1,6 @@
 package dev.trivet.api.services;
 
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.services.LocalVolume;
 import dev.trivet.proto.services.Mount;
 import dev.trivet.proto.services.ServerReport;
@@ -8,7 +9,6 @@ import dev.trivet.proto.services.Spares;
 import dev.trivet.proto.services.Swarm;
 import dev.trivet.proto.services.SwarmServer;
 import dev.trivet.proto.services.TaskMount;
-import dev.trivet.proto.log.VolumeRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

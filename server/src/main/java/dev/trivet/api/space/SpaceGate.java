@@ -134,16 +134,16 @@ public final class SpaceGate {
   }
 
   /** False if the client's own command has the placeholder's defect. */
-  private static boolean isOfPlaceholder(Command command, Refusal refusal) {
+  private static boolean isOfPlaceholder(Command command, Refusal rejection) {
     return switch (command.getKindCase()) {
       case CREATE_VOLUME, CREATE_BUCKET ->
-          refusal.getMessage().contains("'" + PLACEHOLDER_NAME + "'")
+          rejection.getMessage().contains("'" + PLACEHOLDER_NAME + "'")
               && !name(command).contains(PLACEHOLDER_NAME);
       case OBJECT ->
-          refusal.getMessage().equals(ObjectCommands.EMPTY_COMMAND_ERROR)
+          rejection.getMessage().equals(ObjectCommands.EMPTY_COMMAND_ERROR)
               && command.getObject().getKindCase() != ObjectCommand.KindCase.KIND_NOT_SET;
       case MUTATE_VOLUME ->
-          refusal.getMessage().equals(EMPTY_OPERATION_ERROR)
+          rejection.getMessage().equals(EMPTY_OPERATION_ERROR)
               && operations(command).stream()
                   .noneMatch(each -> each.getKindCase() == Operation.KindCase.KIND_NOT_SET);
       default -> false;

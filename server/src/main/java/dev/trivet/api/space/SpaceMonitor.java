@@ -8,7 +8,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.DiskSpace.Usage;
-import dev.trivet.extents.placement.Room;
+import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.peer.ObserveNodeResponse;
@@ -50,7 +50,7 @@ public final class SpaceMonitor implements AutoCloseable {
   private final DiskSpace disk;
   private final Supplier<Collection<ObserveNodeResponse>> others;
   private final Store store;
-  private final Supplier<@Nullable Room> spreadRoom;
+  private final Supplier<@Nullable ExtentCapacity> spreadRoom;
 
   /** Guards {@link #isClosed}, and is held while the store is read. */
   private final ReentrantLock storeLock = new ReentrantLock();
@@ -83,7 +83,7 @@ public final class SpaceMonitor implements AutoCloseable {
       DiskSpace disk,
       Supplier<Collection<ObserveNodeResponse>> others,
       Store store,
-      Supplier<@Nullable Room> spreadRoom) {
+      Supplier<@Nullable ExtentCapacity> spreadRoom) {
     this.spreadRoom = spreadRoom;
     this.disk = disk;
     this.others = others;
@@ -110,7 +110,7 @@ public final class SpaceMonitor implements AutoCloseable {
 
   /** The space as clients see it. Does not block. */
   public ClusterSpace space() {
-    Room room = room();
+    ExtentCapacity room = room();
     return ClusterSpace.newBuilder()
         .setTotalBytes(room.totalBytes())
         .setAvailableBytes(Math.max(0, room.aboveSoftLimit()))
@@ -168,9 +168,9 @@ public final class SpaceMonitor implements AutoCloseable {
     }
   }
 
-  private Room room() {
+  private ExtentCapacity room() {
     var _ = pollIfDue();
-    Room spread = spreadRoom.get();
+    ExtentCapacity spread = spreadRoom.get();
     return spread == null ? fullest().room() : spread;
   }
 

@@ -1,8 +1,8 @@
 package dev.trivet.extents.io;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.frames.Frames;
 import dev.trivet.frames.ExtentFrames;
+import dev.trivet.frames.Frames;
 import dev.trivet.peer.frames.FrameBuffer;
 import java.nio.ByteBuffer;
 import java.util.List;

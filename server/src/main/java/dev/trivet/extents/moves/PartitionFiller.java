@@ -4,8 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.Outage;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentCopier;
 import dev.trivet.extents.LocalExtents;
 import dev.trivet.extents.placement.Placement;

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
 public final class Placement {
   private final Store store;
   private final PeerNetwork network;
-  private final MemberRooms rooms;
+  private final MemberCapacities rooms;
   private final Set<Pin> pins = new HashSet<>();
 
   /** The newest layout that was read. Written under this object's lock. */
   private volatile @Nullable Layout latest;
 
-  private volatile @Nullable ClusterRoom lastRoom;
+  private volatile @Nullable ClusterCapacity lastRoom;
 
   /**
    * Where a new extent goes.
@@ -70,10 +70,10 @@ public final class Placement {
   /**
    * @param ownRoom measures this node's disk
    */
-  public Placement(Store store, PeerNetwork network, Supplier<Room> ownRoom) {
+  public Placement(Store store, PeerNetwork network, Supplier<ExtentCapacity> ownRoom) {
     this.store = store;
     this.network = network;
-    this.rooms = new MemberRooms(network, ownRoom);
+    this.rooms = new MemberCapacities(network, ownRoom);
   }
 
   public Store store() {
@@ -123,7 +123,7 @@ public final class Placement {
     if (layout == null) {
       return new Target(new ExtentId(random.nextLong(), random.nextLong()), null, Long.MAX_VALUE);
     }
-    ClusterRoom.Candidate chosen = roomIn(layout).choose(sizeBytes, random);
+    ClusterCapacity.Candidate chosen = roomIn(layout).choose(sizeBytes, random);
     return new Target(
         layout.newId(chosen.partition().number(), random.nextLong(), random.nextLong()),
         chosen.partition(),
@@ -131,18 +131,18 @@ public final class Placement {
   }
 
   /** The cluster's space; null without a layout. Neither blocks nor reads the store. */
-  public @Nullable Room clusterRoom() {
+  public @Nullable ExtentCapacity clusterRoom() {
     Layout layout = latest;
     return layout == null ? null : roomIn(layout).sum();
   }
 
   /** The space of the fullest reachable member. Waits for the polls that are due. */
-  public Room fullestRoom() {
+  public ExtentCapacity fullestRoom() {
     // A disk that cannot be measured has no size, and a node before 0.3 reports none.
     return rooms.measure().values().stream()
         .filter(room -> room.totalBytes() != 0)
-        .min(Comparator.comparingLong(Room::aboveSoftLimit))
-        .orElse(new Room(0, Long.MAX_VALUE, Long.MAX_VALUE));
+        .min(Comparator.comparingLong(ExtentCapacity::aboveSoftLimit))
+        .orElse(new ExtentCapacity(0, Long.MAX_VALUE, Long.MAX_VALUE));
   }
 
   /** The extents of which another reachable member has set its copy aside. Blocks. */
@@ -156,11 +156,11 @@ public final class Placement {
         .toList();
   }
 
-  private ClusterRoom roomIn(Layout layout) {
-    Map<String, Room> measured = rooms.poll();
-    ClusterRoom room = lastRoom;
+  private ClusterCapacity roomIn(Layout layout) {
+    Map<String, ExtentCapacity> measured = rooms.poll();
+    ClusterCapacity room = lastRoom;
     if (room == null || !room.isFor(layout, measured)) {
-      room = new ClusterRoom(layout, measured);
+      room = new ClusterCapacity(layout, measured);
       lastRoom = room;
     }
     return room;

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 public final class QuorumWrite {
   static final int MAX_WAITING_BYTES = 4 << 20;
 
-  private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final int PATIENCE_DIVISOR = 3;
+  private static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final int TIMEOUT_DIVISOR = 3;
 
   /**
    * A destination without progress for this long is dropped, even if the majority needs it. Other
@@ -284,7 +284,7 @@ public final class QuorumWrite {
         continue;
       }
       long now = System.nanoTime();
-      long left = PATIENCE_NANOS + (now - beganNanos) / PATIENCE_DIVISOR - waitedNanos;
+      long left = TIMEOUT_NANOS + (now - beganNanos) / TIMEOUT_DIVISOR - waitedNanos;
       if (left > 0) {
         await(progress, left);
         waitedNanos += System.nanoTime() - now;

@@ -93,8 +93,8 @@ public final class Bootstrap {
             .toList();
     try (Discovery discovery = new Discovery(trust, self)) {
       while (true) {
-        Map<InitialMember, IntroduceResponse> answers = discovery.ask(others);
-        Identity found = decide(answers, others.size(), discovery.refusal());
+        Map<InitialMember, IntroduceResponse> responses = discovery.ask(others);
+        Identity found = decide(responses, others.size(), discovery.refusal());
         if (found != null) {
           file.write(found);
           identity = found;
@@ -111,23 +111,23 @@ public final class Bootstrap {
   }
 
   private @Nullable Identity decide(
-      Map<InitialMember, IntroduceResponse> answers, int needed, String refusal) {
+      Map<InitialMember, IntroduceResponse> responses, int needed, String refusal) {
     Member self = identity.self();
     String cluster = "";
-    for (IntroduceResponse answer : answers.values()) {
-      if (answer.getClusterId().isEmpty()) {
+    for (IntroduceResponse response : responses.values()) {
+      if (response.getClusterId().isEmpty()) {
         continue;
       }
-      List<Member> founders = MemberForms.readAll(answer.getFoundersList());
+      List<Member> founders = MemberMessages.readAll(response.getFoundersList());
       if (founders.contains(self)) {
         return new Identity(
-            self, answer.getClusterId(), founders, false, answer.getInitialFeatureLevel());
+            self, response.getClusterId(), founders, false, response.getInitialFeatureLevel());
       }
-      if (MemberForms.readAll(answer.getMembersList()).contains(self)
-          || MemberForms.readAll(answer.getAdmittingList()).contains(self)) {
-        return new Identity(self, answer.getClusterId(), List.of(), false);
+      if (MemberMessages.readAll(response.getMembersList()).contains(self)
+          || MemberMessages.readAll(response.getAdmittingList()).contains(self)) {
+        return new Identity(self, response.getClusterId(), List.of(), false);
       }
-      cluster = answer.getClusterId();
+      cluster = response.getClusterId();
     }
     if (!cluster.isEmpty()) {
       say(
@@ -140,10 +140,10 @@ public final class Bootstrap {
       say("is not an initial member, and is waiting for a cluster to join");
       return null;
     }
-    if (answers.size() < needed) {
+    if (responses.size() < needed) {
       say(
           "is waiting for the other initial members: %d of %d respond%s"
-              .formatted(answers.size(), needed, refusal.isEmpty() ? "" : ", and " + refusal));
+              .formatted(responses.size(), needed, refusal.isEmpty() ? "" : ", and " + refusal));
       return null;
     }
     String first =
@@ -154,8 +154,8 @@ public final class Bootstrap {
     }
     List<Member> founders = new ArrayList<>();
     for (InitialMember initialMember : initial) {
-      IntroduceResponse answer = answers.get(initialMember);
-      Member member = answer == null ? self : MemberForms.read(answer.getSelf());
+      IntroduceResponse response = responses.get(initialMember);
+      Member member = response == null ? self : MemberMessages.read(response.getSelf());
       if (!member.equals(initialMember.as(member.incarnation()))) {
         say("found " + member + " but --initial-cluster has " + initialMember);
         return null;
@@ -163,7 +163,7 @@ public final class Bootstrap {
       founders.add(member);
     }
     int level =
-        answers.values().stream()
+        responses.values().stream()
             .mapToInt(IntroduceResponse::getMaxFeatureLevel)
             .reduce(FeatureLevel.HIGHEST, Math::min);
     return new Identity(self, "%016x".formatted(random.nextLong() | 1), founders, false, level);

@@ -46,7 +46,7 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
   public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
     Member joining;
     try {
-      joining = MemberForms.read(request.getSelf());
+      joining = MemberMessages.read(request.getSelf());
     } catch (IllegalArgumentException e) {
       observer.onError(
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
@@ -62,13 +62,13 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
     Identity own = identity.get();
     observer.onNext(
         IntroduceResponse.newBuilder()
-            .setSelf(MemberForms.write(own.self()))
+            .setSelf(MemberMessages.write(own.self()))
             .setClusterId(own.clusterId())
             .setMaxFeatureLevel(FeatureLevel.HIGHEST)
             .setInitialFeatureLevel(own.initialFeatureLevel())
-            .addAllFounders(MemberForms.writeAll(own.founders()))
-            .addAllMembers(MemberForms.writeAll(members.get()))
-            .addAllAdmitting(MemberForms.writeAll(admitting.get()))
+            .addAllFounders(MemberMessages.writeAll(own.founders()))
+            .addAllMembers(MemberMessages.writeAll(members.get()))
+            .addAllAdmitting(MemberMessages.writeAll(admitting.get()))
             .build());
     observer.onCompleted();
   }

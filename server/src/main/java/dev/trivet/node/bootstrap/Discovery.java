@@ -47,13 +47,13 @@ final class Discovery implements AutoCloseable {
   Map<InitialMember, IntroduceResponse> ask(List<InitialMember> others)
       throws InterruptedException {
     refusal = "";
-    Map<InitialMember, IntroduceResponse> answers = introduce(others);
+    Map<InitialMember, IntroduceResponse> responses = introduce(others);
     Set<String> asked = new HashSet<>(Set.of(self.peerAddress()));
     others.forEach(other -> asked.add(other.addresses().peer()));
     List<InitialMember> further = new ArrayList<>();
-    for (IntroduceResponse answer : answers.values()) {
-      for (Member member : MemberForms.readAll(answer.getMembersList())) {
-        if (!answer.getClusterId().isEmpty()
+    for (IntroduceResponse response : responses.values()) {
+      for (Member member : MemberMessages.readAll(response.getMembersList())) {
+        if (!response.getClusterId().isEmpty()
             && !member.name().equals(self.name())
             && asked.add(member.peerAddress())) {
           further.add(
@@ -64,16 +64,16 @@ final class Discovery implements AutoCloseable {
         }
       }
     }
-    answers.putAll(introduce(further));
-    return answers;
+    responses.putAll(introduce(further));
+    return responses;
   }
 
   private Map<InitialMember, IntroduceResponse> introduce(List<InitialMember> others)
       throws InterruptedException {
-    Map<InitialMember, IntroduceResponse> answers = new HashMap<>();
+    Map<InitialMember, IntroduceResponse> responses = new HashMap<>();
     IntroduceRequest request =
         IntroduceRequest.newBuilder()
-            .setSelf(MemberForms.write(self))
+            .setSelf(MemberMessages.write(self))
             .setMaxFeatureLevel(FeatureLevel.HIGHEST)
             .build();
     List<Future<IntroduceResponse>> calls = new ArrayList<>();
@@ -86,7 +86,7 @@ final class Discovery implements AutoCloseable {
     for (int i = 0; i < others.size(); i++) {
       InitialMember other = others.get(i);
       try {
-        answers.put(other, calls.get(i).get());
+        responses.put(other, calls.get(i).get());
       } catch (ExecutionException e) {
         LOG.debug(
             getMarker("Introductions.does-not-answer-yet"),
@@ -101,7 +101,7 @@ final class Discovery implements AutoCloseable {
         channel(other).resetConnectBackoff();
       }
     }
-    return answers;
+    return responses;
   }
 
   private ManagedChannel channel(InitialMember other) {

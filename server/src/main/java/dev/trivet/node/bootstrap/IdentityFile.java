@@ -5,7 +5,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.node.IdentityRecord;
 import dev.trivet.store.ChecksummedFile;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,16 +21,17 @@ public final class IdentityFile {
   private static final long MAGIC = 0x5452_4956_4944_454eL;
   private static final int VERSION = 1;
 
-  private final Path folder;
+  private final Path directory;
   private final ChecksummedFile file;
 
   /**
-   * @param folder the node's data directory
+   * @param directory the node's data directory
    */
-  public IdentityFile(Path folder) {
-    this.folder = folder;
+  public IdentityFile(Path directory) {
+    this.directory = directory;
     this.file =
-        new ChecksummedFile(folder.resolve(NAME), MAGIC, VERSION, "the identity of a Trivet node");
+        new ChecksummedFile(
+            directory.resolve(NAME), MAGIC, VERSION, "the identity of a Trivet node");
   }
 
   /**
@@ -46,7 +47,7 @@ public final class IdentityFile {
       requireSame(known.self(), self);
       return known;
     }
-    try (var entries = Files.list(folder)) {
+    try (var entries = Files.list(directory)) {
       var strange =
           entries
               .map(entry -> String.valueOf(entry.getFileName()))
@@ -55,7 +56,7 @@ public final class IdentityFile {
               .findFirst();
       if (strange.isPresent()) {
         throw ErrorCode.DATA_FOREIGN.exception(
-            folder
+            directory
                 + " has no identity file but holds '"
                 + strange.get()
                 + "': a new node needs an empty directory");
@@ -75,15 +76,15 @@ public final class IdentityFile {
   public void write(Identity identity) throws IOException {
     byte[] payload =
         IdentityRecord.newBuilder()
-            .setSelf(MemberForms.write(identity.self()))
+            .setSelf(MemberMessages.write(identity.self()))
             .setClusterId(identity.clusterId())
-            .addAllFounders(MemberForms.writeAll(identity.founders()))
+            .addAllFounders(MemberMessages.writeAll(identity.founders()))
             .setIsComplete(identity.isComplete())
             .setInitialFeatureLevel(identity.initialFeatureLevel())
             .build()
             .toByteArray();
     file.write(payload);
-    Folders.sync(folder);
+    Directories.sync(directory);
   }
 
   public boolean exists() {
@@ -95,9 +96,9 @@ public final class IdentityFile {
     try {
       IdentityRecord row = IdentityRecord.parseFrom(file.read());
       return new Identity(
-          MemberForms.read(row.getSelf()),
+          MemberMessages.read(row.getSelf()),
           row.getClusterId(),
-          MemberForms.readAll(row.getFoundersList()),
+          MemberMessages.readAll(row.getFoundersList()),
           row.getIsComplete(),
           row.getInitialFeatureLevel());
     } catch (InvalidProtocolBufferException e) {
@@ -111,7 +112,7 @@ public final class IdentityFile {
       throw ErrorCode.DATA_FOREIGN.exception(
           "%s belongs to the node with '%s', but this one was started with '%s': a member's name and addresses cannot change%s"
               .formatted(
-                  folder,
+                  directory,
                   optionsOf(known),
                   optionsOf(asked),
                   known.name().equals(asked.name())

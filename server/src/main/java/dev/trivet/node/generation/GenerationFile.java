@@ -2,7 +2,7 @@ package dev.trivet.node.generation;
 
 import dev.trivet.proto.recovery.GenerationRecord;
 import dev.trivet.store.ChecksummedFile;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,13 +34,13 @@ public final class GenerationFile {
       return GenerationRecord.getDefaultInstance();
     }
     // A process that was killed may have renamed the file without syncing the directory.
-    Folders.sync(directory);
+    Directories.sync(directory);
     return GenerationRecord.parseFrom(file.read());
   }
 
   /** Replaces the file; durable when this returns. */
   public void write(GenerationRecord record) throws IOException {
     file.write(record.toByteArray());
-    Folders.sync(directory);
+    Directories.sync(directory);
   }
 }

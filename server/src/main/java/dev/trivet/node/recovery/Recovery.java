@@ -18,19 +18,19 @@ import dev.trivet.proto.recovery.RecoveryReport;
 import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.replicate.recovery.OfflineLog;
 import dev.trivet.state.StateMachine;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.objects.ObjectQueries;
+import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Cursor;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -180,8 +180,8 @@ public final class Recovery implements AutoCloseable {
       new OfflineLog(staged, next.clusterId()).startFrom(store);
     }
     stageGeneration();
-    Folders.syncTree(staged.resolve("..").normalize());
-    Folders.sync(directory);
+    Directories.syncTree(staged.resolve("..").normalize());
+    Directories.sync(directory);
   }
 
   /** The node could not write files that root has created for it. */
@@ -208,7 +208,7 @@ public final class Recovery implements AutoCloseable {
       }
     }
     if (best != null) {
-      Folders.linkTree(best, copy);
+      Directories.linkTree(best, copy);
     }
     return Store.open(copy, StoreOptions.DEFAULT);
   }
@@ -217,10 +217,10 @@ public final class Recovery implements AutoCloseable {
   private long intactIndex(Path source, Path scratch) throws IOException {
     String damage;
     try {
-      Folders.linkTree(source, scratch);
+      Directories.linkTree(source, scratch);
       try (Store store = Store.open(scratch, StoreOptions.DEFAULT);
           ReadView view = store.view()) {
-        if (!store.isWhole()) {
+        if (!store.isConsistent()) {
           return -1;
         }
         if (ReadView.matchesStateHash(view)) {
@@ -238,7 +238,7 @@ public final class Recovery implements AutoCloseable {
       }
       damage = e.getMessage();
     } finally {
-      Folders.deleteTree(scratch);
+      Directories.deleteTree(scratch);
     }
     report.addWarnings(source + " is damaged and is not used: " + damage);
     return -1;
@@ -314,10 +314,10 @@ public final class Recovery implements AutoCloseable {
         .setRevision(context.get(Counter.REVISION));
     // No other member applies this entry, so it needs no feature level and may read the clock.
     long nowMillis = System.currentTimeMillis();
-    LostNumbers.skipObjectNumbers(context, context.get(Counter.OBJECT_VERSION), nowMillis);
+    CounterBump.skipObjectNumbers(context, context.get(Counter.OBJECT_VERSION), nowMillis);
     // A standby skips revisions when it is promoted, and an unfinished restore when it ends.
     if (!StandbyState.isActive(rows) && report.getRevision() != 0) {
-      LostNumbers.skipRevisions(context, revisionBump, nowMillis);
+      CounterBump.skipRevisions(context, revisionBump, nowMillis);
     } else if (revisionBump > 0) {
       report.addWarnings(
           "the revision was not raised, because a standby or an unfinished restore keeps that of its backup");

@@ -6,7 +6,7 @@ import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.node.bootstrap.InitialMember.Addresses;
 import dev.trivet.node.generation.GenerationFile;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,8 +83,8 @@ public final class Rejoin implements AutoCloseable {
     for (String part : PARTS) {
       if (Files.exists(directory.resolve(part))) {
         Files.move(directory.resolve(part), aside().resolve(part), StandardCopyOption.ATOMIC_MOVE);
-        Folders.sync(aside());
-        Folders.sync(directory);
+        Directories.sync(aside());
+        Directories.sync(directory);
       }
     }
     new IdentityFile(directory)

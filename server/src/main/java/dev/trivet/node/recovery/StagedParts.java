@@ -1,7 +1,7 @@
 package dev.trivet.node.recovery;
 
 import dev.trivet.node.generation.GenerationFile;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,17 +40,17 @@ public final class StagedParts {
       return;
     }
     // The identity file may have been renamed by a process that was killed before its sync.
-    Folders.sync(dataDirectory);
+    Directories.sync(dataDirectory);
     for (String part : PARTS) {
       Path staged = directory(dataDirectory, clusterId).resolve(part);
       if (Files.exists(staged)) {
-        Folders.deleteTree(dataDirectory.resolve(part));
+        Directories.deleteTree(dataDirectory.resolve(part));
         Files.move(staged, dataDirectory.resolve(part), StandardCopyOption.ATOMIC_MOVE);
-        Folders.sync(dataDirectory);
-        Folders.sync(directory(dataDirectory, clusterId));
+        Directories.sync(dataDirectory);
+        Directories.sync(directory(dataDirectory, clusterId));
       }
     }
-    Folders.deleteTree(dataDirectory.resolve(ROOT));
-    Folders.sync(dataDirectory);
+    Directories.deleteTree(dataDirectory.resolve(ROOT));
+    Directories.sync(dataDirectory);
   }
 }

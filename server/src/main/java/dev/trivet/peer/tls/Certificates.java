@@ -48,12 +48,13 @@ public final class Certificates {
    * One version of the files. Key aliases name generations, so that a handshake uses the same one
    * throughout.
    */
-  record Generation(long number, Material material, @Nullable Generation before) {}
+  record Generation(long number, TlsKeyMaterial material, @Nullable Generation before) {}
 
   /** The attributes by which a changed file is detected. */
   private record Stamp(long millis, long size, String identity) {}
 
-  private Certificates(TlsFiles files, InstantSource clock, List<Stamp> stamps, Material first) {
+  private Certificates(
+      TlsFiles files, InstantSource clock, List<Stamp> stamps, TlsKeyMaterial first) {
     this.files = files;
     this.clock = clock;
     this.stamps = stamps;
@@ -90,7 +91,7 @@ public final class Certificates {
    * that signed the chain. Of several versions of that CA, the one that lasts longest counts.
    */
   public X509Certificate firstToExpire() {
-    Material material = current().material();
+    TlsKeyMaterial material = current().material();
     Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
     X509ExtendedTrustManager trust = material.trust();
     X500Principal issuer = material.chain().getLast().getIssuerX500Principal();
@@ -142,7 +143,7 @@ public final class Certificates {
       return;
     }
     try {
-      Material changed = load(files, clock);
+      TlsKeyMaterial changed = load(files, clock);
       // Recorded only on success: rejected files can become valid without changing, through a
       // permission change or the passing of time.
       stamps = seen;
@@ -168,8 +169,8 @@ public final class Certificates {
     }
   }
 
-  private static Material load(TlsFiles files, InstantSource clock) {
-    return Material.load(files, Date.from(clock.instant()));
+  private static TlsKeyMaterial load(TlsFiles files, InstantSource clock) {
+    return TlsKeyMaterial.load(files, Date.from(clock.instant()));
   }
 
   private static List<Stamp> stamps(TlsFiles files) {

@@ -78,7 +78,7 @@ final class LiveKeys extends X509ExtendedKeyManager {
     return named(alias).key();
   }
 
-  private Material named(String alias) {
+  private TlsKeyMaterial named(String alias) {
     return certificates.numbered(Long.parseLong(alias)).material();
   }
 }

@@ -71,10 +71,10 @@ public final class ReplicatedState extends BaseStateMachine {
   private final DurableEntries entries = new DurableEntries();
   private final LogWriter writer = new LogWriter();
   private final LatencyHistogram applyLatency = new LatencyHistogram();
-  private final DirectorySync folders;
+  private final DirectorySync directories;
   private final Consumer<Throwable> onFatal;
   private final SnapshotDirectories snapshots = new SnapshotDirectories();
-  private final SnapshotSizeTrigger gathered;
+  private final SnapshotSizeTrigger snapshotTrigger;
   private final LogRetention retention;
 
   /**
@@ -110,8 +110,8 @@ public final class ReplicatedState extends BaseStateMachine {
       ReplicaObservers observers,
       HashHistory hashes,
       AppliedIndex applied,
-      DirectorySync folders,
-      SnapshotSizeTrigger gathered,
+      DirectorySync directories,
+      SnapshotSizeTrigger snapshotTrigger,
       LogRetention retention) {
     this.state = state;
     this.listeners = new ArrayList<>(List.of(hashes));
@@ -119,10 +119,10 @@ public final class ReplicatedState extends BaseStateMachine {
     this.membership = observers.membership();
     this.onFatal = observers.onFatal();
     this.applied = applied;
-    this.folders = folders;
-    this.gathered = gathered;
+    this.directories = directories;
+    this.snapshotTrigger = snapshotTrigger;
     this.retention = retention;
-    this.votes = new DurableVotes(folders, written -> written.force(false), this::fail);
+    this.votes = new DurableVotes(directories, written -> written.force(false), this::fail);
   }
 
   /** Sets the running replica, which knows how far the other members are. */
@@ -181,7 +181,7 @@ public final class ReplicatedState extends BaseStateMachine {
    * Completes the entries that were left unapplied, because Ratis does not shut down while any is
    * pending. Call this once no caller waits for outcomes.
    */
-  public void letGo() {
+  public void completePending() {
     notApplied.complete(Message.EMPTY);
   }
 
@@ -191,11 +191,11 @@ public final class ReplicatedState extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.STARTING);
     super.initialize(server, group, storage);
     snapshots.init(storage);
-    gathered.follow(server, group);
+    snapshotTrigger.follow(server, group);
     retention.open(storage.getStorageDir().getCurrentDir().toPath());
     votes.open(storage);
-    members = new MembersFile(storage, folders);
-    logDirectory = new LogDirectory(storage.getStorageDir().getCurrentDir().toPath(), folders);
+    members = new MembersFile(storage, directories);
+    logDirectory = new LogDirectory(storage.getStorageDir().getCurrentDir().toPath(), directories);
     SnapshotDirectories.Checkpoint newest = snapshots.newest();
     long snapshot = newest == null ? -1 : newest.position().index();
     SyncMark.requireSegments(storage.getStorageDir().getCurrentDir().toPath(), snapshot);
@@ -203,11 +203,11 @@ public final class ReplicatedState extends BaseStateMachine {
     retention.onSnapshotLoaded(snapshot);
     Store store = state.store();
     if (newest == null) {
-      if (!store.isWhole()) {
+      if (!store.isConsistent()) {
         // There is no snapshot, so the log starts at the first entry.
         replaceRows(store::clear);
       }
-    } else if (!store.isWhole() || newest.position().index() > store.applied().index()) {
+    } else if (!store.isConsistent() || newest.position().index() > store.applied().index()) {
       // An entry was partly written, or this snapshot was received before a crash and not
       // installed.
       install(newest);
@@ -250,7 +250,7 @@ public final class ReplicatedState extends BaseStateMachine {
         apply(entry, transaction.getStateMachineContext());
       }
       advance(entry.getTerm(), entry.getIndex());
-      gathered.add(entry);
+      snapshotTrigger.add(entry);
       return CompletableFuture.completedFuture(Message.EMPTY);
     } catch (RuntimeException | Error e) {
       fail(e);
@@ -299,12 +299,12 @@ public final class ReplicatedState extends BaseStateMachine {
   /** Requests a checkpoint if anything was applied since the last one. Thread-safe. */
   public void renewSnapshot() {
     retention.purgeAllOnce();
-    gathered.renew();
+    snapshotTrigger.renew();
   }
 
   /** Prepares the removal of the log and the checkpoints up to an index. Thread-safe. */
   public LogPurge purgeLog(long index) {
-    return new PurgedFiles(snapshots, retention, gathered, index);
+    return new PurgedFiles(snapshots, retention, snapshotTrigger, index);
   }
 
   /**
@@ -313,7 +313,7 @@ public final class ReplicatedState extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() throws IOException {
-    gathered.clear();
+    snapshotTrigger.clear();
     try {
       RaftServer.Division started = division;
       if (started == null || state.featureLevel() < FeatureLevel.LARGE_DATA) {

@@ -52,7 +52,7 @@ public final class DurableEntries {
    * Resets the state when the log restarts after a snapshot. Ratis has dropped its pending writes,
    * so they never complete.
    */
-  public synchronized void beginAnew() {
+  public synchronized void restart() {
     latest = CompletableFuture.completedFuture(null);
   }
 
@@ -69,21 +69,21 @@ public final class DurableEntries {
       before = latest;
       latest = written;
     }
-    CompletableFuture<AppendEntriesReplyProto> answer = new CompletableFuture<>();
+    CompletableFuture<AppendEntriesReplyProto> response = new CompletableFuture<>();
     var _ =
-        answer.whenComplete(
+        response.whenComplete(
             (_, _) -> {
               var _ = before.thenRun(() -> written.complete(null));
             });
     try {
-      var _ = log.append().whenComplete((reply, failure) -> end(answer, reply, failure));
+      var _ = log.append().whenComplete((reply, failure) -> end(response, reply, failure));
     } catch (Throwable e) {
-      answer.completeExceptionally(e);
+      response.completeExceptionally(e);
       throw e;
     } finally {
       afterwards.run();
     }
-    return answer.thenCompose(
+    return response.thenCompose(
         reply ->
             reply.getResult() == AppendResult.SUCCESS
                 ? before.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
@@ -91,14 +91,14 @@ public final class DurableEntries {
   }
 
   private static void end(
-      CompletableFuture<AppendEntriesReplyProto> answer,
+      CompletableFuture<AppendEntriesReplyProto> response,
       @Nullable AppendEntriesReplyProto reply,
       @Nullable Throwable failure) {
     if (reply == null) {
-      answer.completeExceptionally(
+      response.completeExceptionally(
           failure == null ? new IllegalStateException("no response") : failure);
     } else {
-      answer.complete(reply);
+      response.complete(reply);
     }
   }
 

@@ -26,7 +26,7 @@ public final class DurableVotes {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
   private static final long LOOK_MILLIS = 10;
 
-  private final DirectorySync folders;
+  private final DirectorySync directories;
   private final HardStateFile.Sync disk;
   private final Consumer<Throwable> onFailure;
   private volatile @Nullable Opened opened;
@@ -39,8 +39,8 @@ public final class DurableVotes {
    * @param onFailure called when a vote cannot be persisted
    */
   public DurableVotes(
-      DirectorySync folders, HardStateFile.Sync disk, Consumer<Throwable> onFailure) {
-    this.folders = folders;
+      DirectorySync directories, HardStateFile.Sync disk, Consumer<Throwable> onFailure) {
+    this.directories = directories;
     this.disk = disk;
     this.onFailure = onFailure;
   }
@@ -51,10 +51,10 @@ public final class DurableVotes {
     Path current = storage.getStorageDir().getCurrentDir().toPath();
     RaftStorageMetadata now = storage.getMetadataFile().getMetadata();
     HardStateFile copy = HardStateFile.open(current, now, disk);
-    folders.sync(group.resolve("../..").normalize());
-    folders.sync(group.resolve("..").normalize());
-    folders.sync(group);
-    folders.sync(current);
+    directories.sync(group.resolve("../..").normalize());
+    directories.sync(group.resolve("..").normalize());
+    directories.sync(group);
+    directories.sync(current);
     synced = now;
     opened = new Opened(storage, copy);
   }

@@ -110,9 +110,10 @@ public final class RemovalDetector {
    * @param committed the commit index known to this node
    * @param voters the number of voters in that configuration
    */
-  static boolean isLeftOut(long known, long committed, int voters, List<StandingResponse> answers) {
+  static boolean isLeftOut(
+      long known, long committed, int voters, List<StandingResponse> responses) {
     List<Long> without =
-        answers.stream()
+        responses.stream()
             .filter(answer -> !answer.getIsMember())
             .map(StandingResponse::getConfigurationIndex)
             .filter(index -> index > Math.min(known, committed))
@@ -123,15 +124,15 @@ public final class RemovalDetector {
 
   /** Warns the operator if the data directory belongs to another cluster. */
   private void warnIfForeign(Member other, Throwable failure) {
-    TrivetException refusal = PeerErrors.known(failure);
-    if (refusal.code() == ErrorCode.WRONG_CLUSTER && foreign.add(other.name())) {
+    TrivetException rejection = PeerErrors.known(failure);
+    if (rejection.code() == ErrorCode.WRONG_CLUSTER && foreign.add(other.name())) {
       LOG.warn(
           getMarker("Belonging.at-is-of-another-cluster-than-this-node-s-data-folder-start-"),
           "{} at {} belongs to another cluster than this node's data directory: {}; start this node with its"
               + " own directory, or with an empty one and run trivet cluster add",
           other.name(),
           other.peerAddress(),
-          refusal.getMessage());
+          rejection.getMessage());
     }
   }
 }

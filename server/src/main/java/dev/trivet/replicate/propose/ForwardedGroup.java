@@ -33,14 +33,14 @@ public final class ForwardedGroup {
       Function<List<Command>, List<CompletableFuture<Committed>>> log,
       Consumer<ProposeResponse> target) {
     List<CompletableFuture<Committed>> proposed = log.apply(commands);
-    List<CompletableFuture<ProposeAnswer>> answers = new ArrayList<>(proposed.size());
+    List<CompletableFuture<ProposeAnswer>> responses = new ArrayList<>(proposed.size());
     for (int i = 0; i < proposed.size(); i++) {
       int place = i;
-      answers.add(
+      responses.add(
           proposed.get(i).handle((committed, failure) -> answer(place, committed, failure)));
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-        .thenRun(() -> send(answers, target));
+    return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+        .thenRun(() -> send(responses, target));
   }
 
   private static ProposeAnswer answer(
@@ -57,10 +57,10 @@ public final class ForwardedGroup {
   }
 
   private static void send(
-      List<CompletableFuture<ProposeAnswer>> answers, Consumer<ProposeResponse> target) {
+      List<CompletableFuture<ProposeAnswer>> responses, Consumer<ProposeResponse> target) {
     ProposeResponse.Builder message = ProposeResponse.newBuilder();
     int bytes = 0;
-    for (CompletableFuture<ProposeAnswer> done : answers) {
+    for (CompletableFuture<ProposeAnswer> done : responses) {
       ProposeAnswer answer = done.join();
       if (bytes > 0 && bytes + answer.getSerializedSize() > MESSAGE_BYTES) {
         target.accept(message.build());

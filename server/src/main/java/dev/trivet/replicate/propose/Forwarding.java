@@ -159,12 +159,12 @@ public final class Forwarding {
       }
       ProposeRequest.Builder request = ProposeRequest.newBuilder();
       group.forEach(waiting -> request.addCommands(waiting.command()));
-      Answers answers = new Answers(this, group);
+      Answers responses = new Answers(this, group);
       try {
-        stream.send(request.build(), answers);
+        stream.send(request.build(), responses);
       } catch (RuntimeException e) {
         // The channel is shut down, for instance.
-        answers.onError(e);
+        responses.onError(e);
       }
     }
   }

@@ -85,7 +85,7 @@ public final class GroupCommit implements AutoCloseable {
   private final EntrySink sink;
   private final ScheduledExecutorService network;
   private final Clocks clocks;
-  private final Duration patience;
+  private final Duration timeout;
   private final Consumer<Throwable> onFatal;
   private final Queue<Waiting> queue = new ArrayBlockingQueue<>(MAX_QUEUED);
   private final AtomicLong queuedBytes = new AtomicLong();
@@ -114,13 +114,13 @@ public final class GroupCommit implements AutoCloseable {
       EntrySink sink,
       ScheduledExecutorService network,
       Clocks clocks,
-      Duration patience,
+      Duration timeout,
       Consumer<Throwable> onFatal) {
     this.onFatal = onFatal;
     this.sink = sink;
     this.network = network;
     this.clocks = clocks;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   public void start() {
@@ -305,14 +305,14 @@ public final class GroupCommit implements AutoCloseable {
    * is certain only because this runs on the event loop, like the building of entries.
    */
   public void failOverdue() {
-    long oldest = clocks.monotonic().getAsLong() - patience.toNanos();
+    long oldest = clocks.monotonic().getAsLong() - timeout.toNanos();
     for (Flight flight : flights) {
       if (flight.sinceNanos() - oldest < 0) {
         flight
             .batch()
             .fail(
                 ErrorCode.DEADLINE_EXCEEDED.exception(
-                    "the command is not applied after " + patience));
+                    "the command is not applied after " + timeout));
       }
     }
     for (Waiting next : queue) {
@@ -321,7 +321,7 @@ public final class GroupCommit implements AutoCloseable {
       }
       next.future()
           .completeExceptionally(
-              ErrorCode.NO_LEADER.exception("the log has taken no command for " + patience));
+              ErrorCode.NO_LEADER.exception("the log has taken no command for " + timeout));
     }
   }
 

@@ -11,9 +11,9 @@ public final class StreamResponses<T> {
     this.caller = caller;
   }
 
-  public synchronized void send(T answer) {
+  public synchronized void send(T response) {
     if (!isOver) {
-      caller.onNext(answer);
+      caller.onNext(response);
     }
   }
 

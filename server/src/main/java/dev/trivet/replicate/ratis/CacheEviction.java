@@ -14,7 +14,7 @@ public final class CacheEviction {
   /** The suffix of Ratis's thread name. */
   private static final String NAME = "-cacheEviction-AwaitToRun";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private CacheEviction() {}
 
@@ -24,7 +24,7 @@ public final class CacheEviction {
     for (Thread thread : Thread.getAllStackTraces().keySet()) {
       if (thread.getName().equals(member + NAME)) {
         thread.interrupt();
-        Uninterruptibles.joinUninterruptibly(thread, PATIENCE);
+        Uninterruptibles.joinUninterruptibly(thread, TIMEOUT);
       }
     }
   }

@@ -2,7 +2,7 @@ package dev.trivet.replicate.ratis;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ public final class CoveredSegment {
               segment,
               snapshot);
           Files.delete(segment);
-          Folders.sync(log);
+          Directories.sync(log);
         }
       }
     }

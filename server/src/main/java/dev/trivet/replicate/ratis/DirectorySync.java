@@ -8,5 +8,5 @@ import java.nio.file.Path;
  * it fail.
  */
 public interface DirectorySync {
-  void sync(Path folder) throws IOException;
+  void sync(Path directory) throws IOException;
 }

@@ -3,7 +3,7 @@ package dev.trivet.replicate.ratis;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,8 +105,8 @@ public final class HardStateFile {
    * @throws dev.trivet.errors.TrivetException DATA_CORRUPT if the node may have sent a different
    *     vote
    */
-  public static void check(Path dataFolder) throws IOException {
-    for (Path current : RaftFiles.logs(dataFolder)) {
+  public static void check(Path dataDirectory) throws IOException {
+    for (Path current : RaftFiles.logs(dataDirectory)) {
       Path copy = current.resolve(NAME);
       Path file = current.resolve(RaftFiles.VOTE);
       Kept kept = read(file);
@@ -187,7 +187,7 @@ public final class HardStateFile {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     content.store(bytes, null);
     Path draft = file.resolveSibling(RaftFiles.VOTE + ".new");
-    Folders.replaceFile(file, draft, ByteBuffer.wrap(bytes.toByteArray()));
-    Folders.sync(file.toAbsolutePath().resolveSibling("."));
+    Directories.replaceFile(file, draft, ByteBuffer.wrap(bytes.toByteArray()));
+    Directories.sync(file.toAbsolutePath().resolveSibling("."));
   }
 }

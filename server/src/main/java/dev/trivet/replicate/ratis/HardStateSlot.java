@@ -3,7 +3,7 @@ package dev.trivet.replicate.ratis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -40,7 +40,7 @@ record HardStateSlot(long number, long term, String vote) {
     ByteBuffer slot = first.bytes();
     ByteBuffer whole = ByteBuffer.allocate(2 * SLOT_BYTES);
     whole.put((int) first.place(), slot, 0, slot.limit());
-    Folders.replaceFile(file, draft, whole);
+    Directories.replaceFile(file, draft, whole);
   }
 
   /** Writes the slot in place, without syncing it. */

@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * syncs only the file. Confined to Ratis's log thread.
  */
 public final class LogDirectory {
-  private final Path folder;
-  private final DirectorySync folders;
+  private final Path directory;
+  private final DirectorySync directories;
   private @Nullable FileChannel synced;
 
-  public LogDirectory(Path folder, DirectorySync folders) {
-    this.folder = folder;
-    this.folders = folders;
+  public LogDirectory(Path directory, DirectorySync directories) {
+    this.directory = directory;
+    this.directories = directories;
   }
 
   /**
@@ -28,8 +28,8 @@ public final class LogDirectory {
    * @throws IOException also if the directory, and with it the entries, has disappeared
    */
   public void beforeSegmentSync(@Nullable FileChannel segment) throws IOException {
-    if (segment == null || !segment.equals(synced) || !Files.exists(folder)) {
-      folders.sync(folder);
+    if (segment == null || !segment.equals(synced) || !Files.exists(directory)) {
+      directories.sync(directory);
       synced = segment;
     }
   }

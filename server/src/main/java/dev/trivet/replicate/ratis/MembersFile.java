@@ -1,6 +1,6 @@
 package dev.trivet.replicate.ratis;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -26,15 +26,15 @@ public final class MembersFile {
   static final String NAME = "raft-meta.conf";
 
   private final Path file;
-  private final DirectorySync folders;
+  private final DirectorySync directories;
   private final RaftStorage storage;
   private LogEntryProto newest;
   private long newestTerm;
 
-  public MembersFile(RaftStorage storage, DirectorySync folders) throws IOException {
+  public MembersFile(RaftStorage storage, DirectorySync directories) throws IOException {
     this.storage = storage;
     this.file = storage.getStorageDir().getCurrentDir().toPath().resolve(NAME);
-    this.folders = folders;
+    this.directories = directories;
     this.newest = read();
     this.newestTerm = newest.getTerm();
   }
@@ -62,8 +62,8 @@ public final class MembersFile {
     }
     if (!read().equals(newest)) {
       Path draft = file.resolveSibling(NAME + ".new");
-      Folders.replaceFile(file, draft, ByteBuffer.wrap(newest.toByteArray()));
-      folders.sync(file.resolveSibling("."));
+      Directories.replaceFile(file, draft, ByteBuffer.wrap(newest.toByteArray()));
+      directories.sync(file.resolveSibling("."));
     }
     return newest.getConfigurationEntry();
   }

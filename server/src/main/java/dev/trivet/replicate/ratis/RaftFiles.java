@@ -1,6 +1,6 @@
 package dev.trivet.replicate.ratis;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,7 +10,7 @@ import org.apache.ratis.server.RaftServer;
 
 /** The location of Ratis's term, vote and log: {@code raft/GROUP/current} in the data directory. */
 public final class RaftFiles {
-  private static final String FOLDER = "raft";
+  private static final String DIRECTORY = "raft";
   private static final String CURRENT = "current";
 
   /** Ratis's file with term and vote. */
@@ -18,25 +18,25 @@ public final class RaftFiles {
 
   private RaftFiles() {}
 
-  static Path folder(Path dataFolder) {
-    return dataFolder.toAbsolutePath().resolve(FOLDER);
+  static Path folder(Path dataDirectory) {
+    return dataDirectory.toAbsolutePath().resolve(DIRECTORY);
   }
 
   /** The directory of a cluster's Raft group, which may not exist. */
-  public static Path group(Path dataFolder, String clusterId) {
-    return folder(dataFolder)
+  public static Path group(Path dataDirectory, String clusterId) {
+    return folder(dataDirectory)
         .resolve(RaftPeers.group(clusterId, List.of()).getGroupId().getUuid().toString());
   }
 
   /** Whether the term and vote file exists, which means that the replica was started before. */
-  public static boolean exist(Path dataFolder) throws IOException {
-    return groups(dataFolder).stream()
+  public static boolean exist(Path dataDirectory) throws IOException {
+    return groups(dataDirectory).stream()
         .anyMatch(group -> Files.exists(group.resolve(CURRENT).resolve(VOTE)));
   }
 
   /** The directories that hold log segments: one, or none if no log was created yet. */
-  public static List<Path> logs(Path dataFolder) throws IOException {
-    return groups(dataFolder).stream()
+  public static List<Path> logs(Path dataDirectory) throws IOException {
+    return groups(dataDirectory).stream()
         .map(group -> group.resolve(CURRENT))
         .filter(Files::isDirectory)
         .toList();
@@ -52,19 +52,19 @@ public final class RaftFiles {
   }
 
   /** Syncs the directory entries of a started replica. */
-  public static void sync(Path dataFolder) throws IOException {
-    for (Path group : groups(dataFolder)) {
-      Folders.sync(group.resolve(CURRENT));
-      Folders.sync(group);
+  public static void sync(Path dataDirectory) throws IOException {
+    for (Path group : groups(dataDirectory)) {
+      Directories.sync(group.resolve(CURRENT));
+      Directories.sync(group);
     }
-    Folders.sync(folder(dataFolder));
+    Directories.sync(folder(dataDirectory));
   }
 
-  private static List<Path> groups(Path dataFolder) throws IOException {
-    if (!Files.isDirectory(folder(dataFolder))) {
+  private static List<Path> groups(Path dataDirectory) throws IOException {
+    if (!Files.isDirectory(folder(dataDirectory))) {
       return List.of();
     }
-    try (var groups = Files.list(folder(dataFolder))) {
+    try (var groups = Files.list(folder(dataDirectory))) {
       return groups.toList();
     }
   }

@@ -23,9 +23,9 @@ public final class ReplayedSegments {
   private ReplayedSegments() {}
 
   /** The last index in any closed segment, or -1. Must be called before the server starts. */
-  public static long lastClosed(Path dataFolder) throws IOException {
+  public static long lastClosed(Path dataDirectory) throws IOException {
     long last = -1;
-    for (Path log : RaftFiles.logs(dataFolder)) {
+    for (Path log : RaftFiles.logs(dataDirectory)) {
       last = Math.max(last, lastClosedIn(log));
     }
     return last;

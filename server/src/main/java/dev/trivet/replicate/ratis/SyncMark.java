@@ -2,7 +2,7 @@ package dev.trivet.replicate.ratis;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -118,7 +118,7 @@ public final class SyncMark {
       write(opened, index);
       opened.force(false);
     }
-    Folders.sync(log);
+    Directories.sync(log);
   }
 
   /** The log is durable up to an entry. Called on Ratis's log thread. */

@@ -5,7 +5,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.common.base.Throwables;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.RecordChecksum;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -71,19 +71,20 @@ public final class TornTail {
    * @param applied the store's applied index; entries up to it were committed
    * @throws TrivetException DATA_CORRUPT for damage that a crash cannot explain
    */
-  public static void cut(Path dataFolder, long applied) throws IOException {
-    for (Path folder : RaftFiles.logs(dataFolder)) {
-      long synced = SyncMark.read(folder);
-      requireClosedSegments(folder, synced);
+  public static void cut(Path dataDirectory, long applied) throws IOException {
+    for (Path directory : RaftFiles.logs(dataDirectory)) {
+      long synced = SyncMark.read(directory);
+      requireClosedSegments(directory, synced);
       long last = synced;
-      try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder, OPEN_SEGMENT + "*")) {
+      try (DirectoryStream<Path> segments =
+          Files.newDirectoryStream(directory, OPEN_SEGMENT + "*")) {
         for (Path segment : segments) {
           last = Math.max(last, cutSegment(segment, synced, applied));
         }
       }
-      Folders.sync(folder);
+      Directories.sync(directory);
       if (last >= 0) {
-        SyncMark.set(folder, last);
+        SyncMark.set(directory, last);
       }
     }
   }
@@ -92,8 +93,8 @@ public final class TornTail {
    * Ratis only warns if a closed segment ends before the last entry of its name. Above the synced
    * index that is no damage: a truncation shortens the file before it renames it.
    */
-  private static void requireClosedSegments(Path folder, long synced) throws IOException {
-    try (DirectoryStream<Path> segments = Files.newDirectoryStream(folder)) {
+  private static void requireClosedSegments(Path directory, long synced) throws IOException {
+    try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory)) {
       for (Path segment : segments) {
         Matcher name = CLOSED_SEGMENT.matcher(String.valueOf(segment.getFileName()));
         if (!name.matches()) {

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * The client for the other nodes' {@code Peers} service. Futures fail with {@code TrivetException}.
  */
 public final class PeerClient {
-  private static final Duration BARRIER_PATIENCE = Duration.ofSeconds(5);
-  private static final Duration LOOK_PATIENCE = Duration.ofSeconds(2);
+  private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
 
   private final PeerNetwork peers;
   private final Supplier<ReadBarrierRequest> testimony;
@@ -77,7 +77,7 @@ public final class PeerClient {
   private CompletableFuture<Long> askBarrier(Member leader) {
     return call(
             leaderCallContexts.of(leader),
-            () -> stub(leader, BARRIER_PATIENCE).readBarrier(testimony.get()),
+            () -> stub(leader, BARRIER_TIMEOUT).readBarrier(testimony.get()),
             failure -> unreachable(leader, failure))
         .thenApply(ReadBarrierResponse::getIndex);
   }
@@ -98,7 +98,7 @@ public final class PeerClient {
   public CompletableFuture<HashHistory.@Nullable Digest> digest(Member member, long index) {
     return call(
             () ->
-                stub(member, LOOK_PATIENCE)
+                stub(member, LOOK_TIMEOUT)
                     .digest(DigestRequest.newBuilder().setIndex(index).build()),
             failure -> unreachable(member, failure))
         .thenApply(
@@ -112,8 +112,7 @@ public final class PeerClient {
   public CompletableFuture<StandingResponse> standing(Member member, String id) {
     return call(
         () ->
-            stub(member, LOOK_PATIENCE)
-                .standing(StandingRequest.newBuilder().setMember(id).build()),
+            stub(member, LOOK_TIMEOUT).standing(StandingRequest.newBuilder().setMember(id).build()),
         failure -> unreachable(member, failure));
   }
 
@@ -155,7 +154,7 @@ public final class PeerClient {
     CompletableFuture<T> result = new CompletableFuture<>();
     ListenableFuture<T> started;
     try {
-      started = Detached.start(life, start);
+      started = DetachedRpc.start(life, start);
     } catch (RuntimeException e) {
       result.completeExceptionally(onTheWay.apply(e));
       return result;

@@ -146,15 +146,15 @@ public final class ReadBarriers {
           voterQuorum
               .observeTerm(voter, attempt)
               .whenComplete(
-                  (ObserveTermResponse answer, Throwable failure) -> {
-                    if (failure == null && answer.getMember().equals(id)) {
+                  (ObserveTermResponse response, Throwable failure) -> {
+                    if (failure == null && response.getMember().equals(id)) {
                       silent.remove(voter.getId());
-                      count(configuration, voter.getId(), answer.getTerm());
+                      count(configuration, voter.getId(), response.getTerm());
                     } else {
                       silent.add(voter.getId());
                       onMiss.accept(
                           failure == null
-                              ? "%s responds as %s".formatted(id, answer.getMember())
+                              ? "%s responds as %s".formatted(id, response.getMember())
                               : String.valueOf(failure.getMessage()));
                     }
                   });

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * event loop read in one pass. Thread-safe.
  */
 public final class RequestCoalescer<T> {
-  private final Supplier<CompletableFuture<T>> question;
+  private final Supplier<CompletableFuture<T>> request;
   private final Executor afterwards;
   private boolean isRunning;
 
@@ -27,34 +27,34 @@ public final class RequestCoalescer<T> {
    * @param afterwards runs a task once the calling thread, if it is an event loop, has finished
    *     reading requests
    */
-  public RequestCoalescer(Supplier<CompletableFuture<T>> question, Executor afterwards) {
-    this.question = question;
+  public RequestCoalescer(Supplier<CompletableFuture<T>> request, Executor afterwards) {
+    this.request = request;
     this.afterwards = afterwards;
   }
 
   /** The response to a request that is sent after this call. Callers are completed in order. */
   public CompletableFuture<T> join() {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     synchronized (this) {
-      next.add(answer);
+      next.add(response);
       if (isRunning || isCalled) {
-        return answer;
+        return response;
       }
       isCalled = true;
     }
     afterwards.execute(this::beginNext);
-    return answer;
+    return response;
   }
 
   private void begin(List<CompletableFuture<T>> joined) {
     var _ =
         ask()
             .whenComplete(
-                (answer, failure) -> {
+                (response, failure) -> {
                   ended();
                   for (CompletableFuture<T> waiting : joined) {
                     if (failure == null) {
-                      waiting.complete(answer);
+                      waiting.complete(response);
                     } else {
                       waiting.completeExceptionally(RaftFailures.cause(failure));
                     }
@@ -64,7 +64,7 @@ public final class RequestCoalescer<T> {
 
   private CompletableFuture<T> ask() {
     try {
-      return question.get();
+      return request.get();
     } catch (RuntimeException e) {
       // Rethrowing would leave all later callers waiting for this round to end.
       return CompletableFuture.failedFuture(e);

@@ -95,8 +95,8 @@ final class DigestComparison {
   }
 
   /** This node's digest at an index at which another member has a different one; null if none. */
-  private @Nullable Digest differing(List<Digest> answers) throws InterruptedException {
-    for (Digest theirs : answers) {
+  private @Nullable Digest differing(List<Digest> responses) throws InterruptedException {
+    for (Digest theirs : responses) {
       awaitApplied(theirs.index());
       Digest mine = own.at(theirs.index());
       if (mine != null && mine.hash() != theirs.hash()) {
@@ -126,8 +126,8 @@ final class DigestComparison {
       asked.add(peerClient.digest(other, index).exceptionally(_ -> null));
     }
     List<Digest> digests = new ArrayList<>();
-    for (CompletableFuture<@Nullable Digest> answer : asked) {
-      Digest digest = answer.join();
+    for (CompletableFuture<@Nullable Digest> response : asked) {
+      Digest digest = response.join();
       if (digest != null) {
         digests.add(digest);
       }

@@ -37,12 +37,12 @@ final class PeerService extends PeersGrpc.PeersImplBase {
   @Override
   public void observeTerm(
       ObserveTermRequest request, StreamObserver<ObserveTermResponse> observer) {
-    ObserveTermResponse answer =
+    ObserveTermResponse response =
         ObserveTermResponse.newBuilder()
             .setTerm(replica.newestTerm())
             .setMember(replica.peerId())
             .build();
-    reply(CompletableFuture.completedFuture(answer), observer);
+    reply(CompletableFuture.completedFuture(response), observer);
   }
 
   /** Releases 0.1.0 and 0.2.0 switch to this RPC once a stream has failed with UNIMPLEMENTED. */
@@ -83,21 +83,21 @@ final class PeerService extends PeersGrpc.PeersImplBase {
     HashHistory hashes = replica.hashes();
     HashHistory.Digest digest =
         request.getIndex() == 0 ? hashes.latest() : hashes.at(request.getIndex());
-    DigestResponse.Builder answer = DigestResponse.newBuilder().setIndex(request.getIndex());
+    DigestResponse.Builder response = DigestResponse.newBuilder().setIndex(request.getIndex());
     if (digest != null && digest.index() >= 0) {
-      answer.setIndex(digest.index()).setHash(digest.hash());
+      response.setIndex(digest.index()).setHash(digest.hash());
     }
-    reply(CompletableFuture.completedFuture(answer.build()), observer);
+    reply(CompletableFuture.completedFuture(response.build()), observer);
   }
 
   @Override
   public void standing(StandingRequest request, StreamObserver<StandingResponse> observer) {
-    StandingResponse answer = replica.standingOf(request.getMember());
+    StandingResponse response = replica.standingOf(request.getMember());
     reply(
-        answer == null
+        response == null
             ? CompletableFuture.failedFuture(
                 ErrorCode.NO_LEADER.exception("a change of the members is not committed yet"))
-            : CompletableFuture.completedFuture(answer),
+            : CompletableFuture.completedFuture(response),
         observer);
   }
 

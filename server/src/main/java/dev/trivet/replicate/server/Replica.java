@@ -63,7 +63,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica implements CommandLog, Membership, AutoCloseable {
   /** A proposal that is not applied by then fails. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final ReplicaConfig config;
   private final RaftServer server;
@@ -112,7 +112,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
             new RaftEntrySink(division, replicated),
             NetworkLoops.one(),
             new GroupCommit.Clocks(clock, System::nanoTime),
-            PATIENCE,
+            TIMEOUT,
             replicated::failUnlessClosing);
     this.membership =
         new ForwardedMembership(
@@ -429,13 +429,13 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   /** Receives a leader's stream of entries. */
-  StreamObserver<AppendFrame> append(StreamObserver<AppendFrame> answers) {
-    return appenders.takeEntries(answers);
+  StreamObserver<AppendFrame> append(StreamObserver<AppendFrame> responses) {
+    return appenders.takeEntries(responses);
   }
 
   /** Receives a leader's snapshot. */
-  StreamObserver<AppendFrame> installSnapshot(StreamObserver<AppendFrame> answers) {
-    return appenders.takeSnapshot(answers);
+  StreamObserver<AppendFrame> installSnapshot(StreamObserver<AppendFrame> responses) {
+    return appenders.takeSnapshot(responses);
   }
 
   String peerId() {
@@ -449,7 +449,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     replicaWatchdog.close();
     stalledDiskMonitor.close();
     groupCommit.close();
-    replicated.letGo();
+    replicated.completePending();
     server.close();
     appenders.close();
     applied.close();

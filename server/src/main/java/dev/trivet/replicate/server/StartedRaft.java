@@ -22,7 +22,7 @@ import dev.trivet.replicate.transport.Appenders;
 import dev.trivet.replicate.transport.LeaderFailureDetector;
 import dev.trivet.replicate.transport.RaftTransport;
 import dev.trivet.state.StateMachine;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.util.concurrent.CompletionException;
 import org.apache.ratis.conf.Parameters;
@@ -60,7 +60,7 @@ record StartedRaft(
             observers,
             hashes,
             applied,
-            Folders::sync,
+            Directories::sync,
             new SnapshotSizeTrigger(replicaTimings.snapshotEveryBytes()),
             new LogRetention(replicaTimings.retainedLogBytes()));
     RaftGroup group = RaftPeers.group(config.clusterId(), config.voters());

@@ -1,6 +1,6 @@
 package dev.trivet.replicate.snapshot;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
 import java.io.File;
@@ -99,7 +99,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** The checkpoints up to this index hold deleted data, so only a hold protects them. */
   private volatile long givenUpIndex = -1;
 
-  private final SnapshotRoom room = new SnapshotRoom();
+  private final SnapshotSpaceCheck room = new SnapshotSpaceCheck();
 
   /** Null before {@link #init}. */
   private volatile @Nullable LogArchive archive;
@@ -118,8 +118,8 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
       Files.move(asides.getLast(), machine, StandardCopyOption.ATOMIC_MOVE);
     }
     Files.createDirectories(machine);
-    Folders.deleteTree(machine.resolve(UNFINISHED));
-    Folders.deleteTree(machine.resolve(UNFINISHED + BEGUN));
+    Directories.deleteTree(machine.resolve(UNFINISHED));
+    Directories.deleteTree(machine.resolve(UNFINISHED + BEGUN));
     folder = machine;
     log = storage.getStorageDir().getCurrentDir().toPath().toAbsolutePath();
     arrivals = storage.getStorageDir().getTmpDir().toPath().toAbsolutePath();
@@ -178,7 +178,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     return newest == null ? 0 : newest.getFiles().stream().mapToLong(FileInfo::getFileSize).sum();
   }
 
-  public SnapshotRoom room() {
+  public SnapshotSpaceCheck room() {
     return room;
   }
 
@@ -194,7 +194,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** Removes partly received snapshots. */
   public void dropArrivals() throws IOException {
     for (Path arrival : arrivals()) {
-      Folders.deleteTree(arrival);
+      Directories.deleteTree(arrival);
     }
   }
 
@@ -208,7 +208,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     Path collected = arrivals;
     Path below = Path.of(name);
     if (collected != null && below.getNameCount() > 1) {
-      Folders.sync(
+      Directories.sync(
           collected.resolve(ARRIVAL + requestId).resolve(below.subpath(1, below.getNameCount())));
     }
   }
@@ -216,13 +216,13 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** Syncs the files of a received snapshot before it is moved into place. */
   public void forceArrivals() throws IOException {
     for (Path arrival : arrivals()) {
-      Folders.syncTree(arrival);
+      Directories.syncTree(arrival);
     }
   }
 
   /** Syncs the parent directory after Ratis has moved a snapshot into place. */
   public void syncPlace() throws IOException {
-    Folders.sync(folder().resolveSibling("."));
+    Directories.sync(folder().resolveSibling("."));
   }
 
   private List<Path> arrivals() throws IOException {
@@ -258,14 +258,14 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
       return newest == null ? LogPosition.NONE : newest.position();
     }
     Path unfinished = parent.resolve(UNFINISHED);
-    Folders.deleteTree(unfinished);
+    Directories.deleteTree(unfinished);
     store.checkpoint(unfinished);
     Path target = parent.resolve(nameOf(position));
     if (held != null) {
       unheld.add(target);
     }
     Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
-    Folders.sync(parent);
+    Directories.sync(parent);
     lookAgain();
     return position;
   }

@@ -69,16 +69,16 @@ final class SnapshotSender {
    */
   void send(Channel channel, Iterable<InstallSnapshotRequestProto> chunks)
       throws IOException, InterruptedException {
-    Answers answers = new Answers();
+    Answers responses = new Answers();
     // Use the root context, so that the stream is not cancelled with the current call.
     Context.ROOT.run(
         () -> {
           var _ =
               PeersGrpc.newStub(channel)
                   .withExecutor(MoreExecutors.directExecutor())
-                  .installSnapshot(answers);
+                  .installSnapshot(responses);
         });
-    ClientCallStreamObserver<AppendFrame> requests = answers.requests();
+    ClientCallStreamObserver<AppendFrame> requests = responses.requests();
     try {
       for (InstallSnapshotRequestProto chunk : chunks) {
         take(1, SILENCE);

@@ -19,24 +19,24 @@ import org.apache.ratis.server.RaftServer;
  * <p>Confined to the apply thread, except for {@link #follow} and {@link #renew}.
  */
 public final class SnapshotSizeTrigger {
-  private static final long PATIENCE_MILLIS = 60_000;
+  private static final long TIMEOUT_MILLIS = 60_000;
 
   /** Small entries cost more memory and replay time than their size suggests. */
   private static final int MIN_ENTRY_BYTES = 4 << 10;
 
   private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private final long most;
+  private final long maxBytes;
   private final ClientId client = ClientId.randomId();
   private volatile Runnable ask = () -> {};
   private long bytes;
   private long beganNanos = System.nanoTime();
 
   /**
-   * @param most the maximum bytes of commands between two snapshots
+   * @param maxBytes the maximum bytes of commands between two snapshots
    */
-  public SnapshotSizeTrigger(long most) {
-    this.most = most;
+  public SnapshotSizeTrigger(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   /** Sets the server from which snapshots are requested. */
@@ -46,14 +46,14 @@ public final class SnapshotSizeTrigger {
           var _ =
               server.snapshotManagementAsync(
                   SnapshotManagementRequest.newCreate(
-                      client, server.getId(), group, 0, PATIENCE_MILLIS));
+                      client, server.getId(), group, 0, TIMEOUT_MILLIS));
         };
   }
 
   /** Counts an entry that was applied. */
   public void add(LogEntryProto entry) {
     bytes += Math.max(MIN_ENTRY_BYTES, entry.getStateMachineLogEntry().getLogData().size());
-    if (bytes >= most || System.nanoTime() - beganNanos >= MAX_AGE_NANOS) {
+    if (bytes >= maxBytes || System.nanoTime() - beganNanos >= MAX_AGE_NANOS) {
       // If the request is rejected because a snapshot is arriving, it is retried after as many
       // bytes.
       clear();

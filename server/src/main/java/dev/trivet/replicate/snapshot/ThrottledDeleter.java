@@ -2,7 +2,7 @@ package dev.trivet.replicate.snapshot;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,13 +65,13 @@ final class ThrottledDeleter implements AutoCloseable {
   }
 
   /** Moves the directory away before returning, and deletes it in the background. */
-  void remove(Path folder) throws IOException {
-    Path doomed = place.resolve(folder.getFileName());
+  void remove(Path directory) throws IOException {
+    Path doomed = place.resolve(directory.getFileName());
     try {
-      Files.move(folder, doomed, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(directory, doomed, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException _) {
       // A full disk may have no space for another directory entry, and needs the space now.
-      Folders.deleteTree(folder);
+      Directories.deleteTree(directory);
       return;
     }
     begin(doomed);
@@ -108,7 +108,7 @@ final class ThrottledDeleter implements AutoCloseable {
         // A snapshot that is requested twice queues the same log directory twice.
         return;
       }
-      for (Path path : Folders.deepestFirst(doomed)) {
+      for (Path path : Directories.deepestFirst(doomed)) {
         long begun = System.nanoTime();
         Files.deleteIfExists(path);
         TimeUnit.NANOSECONDS.sleep(System.nanoTime() - begun);

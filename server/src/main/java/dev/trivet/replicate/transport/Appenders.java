@@ -88,10 +88,10 @@ public final class Appenders implements AutoCloseable {
   }
 
   /** Receives a leader's stream of entries. */
-  public StreamObserver<AppendFrame> takeEntries(StreamObserver<AppendFrame> answers) {
+  public StreamObserver<AppendFrame> takeEntries(StreamObserver<AppendFrame> responses) {
     LeaderFailureDetector.Line line = leaderFailureDetector.line();
     return new AppendResponses(
-        new LocalFollower(), blockingCalls, this::isAwaited, line::heard, line::ended, answers);
+        new LocalFollower(), blockingCalls, this::isAwaited, line::heard, line::ended, responses);
   }
 
   private final class LocalFollower implements AppendResponses.Follower {
@@ -122,9 +122,9 @@ public final class Appenders implements AutoCloseable {
   }
 
   /** Receives a leader's snapshot. */
-  public StreamObserver<AppendFrame> takeSnapshot(StreamObserver<AppendFrame> answers) {
+  public StreamObserver<AppendFrame> takeSnapshot(StreamObserver<AppendFrame> responses) {
     return new SnapshotResponses(
-        request -> guarded().installSnapshot(request), answers, blockingCalls);
+        request -> guarded().installSnapshot(request), responses, blockingCalls);
   }
 
   private RaftServer guarded() throws IOException {

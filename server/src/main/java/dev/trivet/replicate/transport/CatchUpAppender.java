@@ -43,7 +43,7 @@ abstract class CatchUpAppender extends LogAppenderBase {
   private final AppendRequests requests;
 
   /** The number of consecutive failed requests. */
-  private int refusals;
+  private int rejections;
 
   CatchUpAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
     super(division, leader, follower);
@@ -94,11 +94,11 @@ abstract class CatchUpAppender extends LogAppenderBase {
     long next = getFollower().getNextIndex();
     // A former leader rejects one request for each entry that only it has. That is progress too.
     if (isTaken(source) || getFollower().getNextIndex() < next) {
-      refusals = 0;
+      rejections = 0;
     } else {
-      refusals++;
+      rejections++;
       // Sleep instead of parking, so that a new entry does not end the backoff.
-      Thread.sleep(refusals > SOON_TRIES ? LATER_MILLIS : SOON_MILLIS);
+      Thread.sleep(rejections > SOON_TRIES ? LATER_MILLIS : SOON_MILLIS);
     }
   }
 

@@ -42,7 +42,7 @@ public final class LeaderFailureDetector {
   /** The duration of a successful election. */
   private static final long TURN_MILLIS = 200;
 
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final AtomicLong heard = new AtomicLong();
   private final AtomicBoolean isLooking = new AtomicBoolean();
   private volatile @Nullable Seat seat;
@@ -50,10 +50,10 @@ public final class LeaderFailureDetector {
   private record Seat(RaftServer server, RaftServer.Division division) {}
 
   /**
-   * @param patience how long to probe; after that, the election timeout takes over
+   * @param timeout how long to probe; after that, the election timeout takes over
    */
-  public LeaderFailureDetector(Duration patience) {
-    this.patienceNanos = patience.toNanos();
+  public LeaderFailureDetector(Duration timeout) {
+    this.timeoutNanos = timeout.toNanos();
   }
 
   /** Enables the detector. */
@@ -97,7 +97,7 @@ public final class LeaderFailureDetector {
   private void look(Loss loss) {
     try {
       long begin = System.nanoTime();
-      while (isStillMissed(loss) && System.nanoTime() - begin < patienceNanos) {
+      while (isStillMissed(loss) && System.nanoTime() - begin < timeoutNanos) {
         if (isGone(loss)) {
           Thread.sleep(TURN_MILLIS * turn(loss));
           if (isStillMissed(loss)) {

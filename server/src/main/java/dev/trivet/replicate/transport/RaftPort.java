@@ -164,14 +164,14 @@ public final class RaftPort implements RaftServerRpc {
   @Override
   public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request)
       throws IOException {
-    OneAnswer answer = new OneAnswer();
+    OneAnswer response = new OneAnswer();
     ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call =
         channel(request.getServerRequest()).newCall(RaftWire.APPEND, within(APPEND_MILLIS));
     StreamObserver<AppendEntriesRequestProto> messages =
-        ClientCalls.asyncBidiStreamingCall(call, answer);
+        ClientCalls.asyncBidiStreamingCall(call, response);
     try {
       messages.onNext(request);
-      AppendEntriesReplyProto reply = answer.future.get();
+      AppendEntriesReplyProto reply = response.future.get();
       // Half-close only now: Ratis's own server drops the requests that it has not responded to by
       // then.
       messages.onCompleted();

@@ -113,11 +113,11 @@ public final class RaftRpcGuard implements InvocationHandler {
     if (arguments[0] instanceof InstallSnapshotRequestProto request && request.hasSnapshotChunk()) {
       return install(method, arguments, request);
     }
-    Object answer = Delegate.call(server, method, arguments);
+    Object response = Delegate.call(server, method, arguments);
     votes.sync();
-    return answer instanceof RequestVoteReplyProto reply && reply.getShouldShutdown()
+    return response instanceof RequestVoteReplyProto reply && reply.getShouldShutdown()
         ? DemotedVoters.withoutShutdown(reply, divisionOf(from))
-        : answer;
+        : response;
   }
 
   private RaftServer.Division divisionOf(RaftRpcRequestProto request) throws IOException {
@@ -141,16 +141,16 @@ public final class RaftRpcGuard implements InvocationHandler {
         snapshots.dropArrivals();
         snapshots.requireRoom(chunk.getTermIndex().getIndex(), chunk.getTotalSize());
       }
-      Object answer = Delegate.call(server, method, arguments);
+      Object response = Delegate.call(server, method, arguments);
       votes.sync();
-      if (answer instanceof InstallSnapshotReplyProto reply) {
+      if (response instanceof InstallSnapshotReplyProto reply) {
         demoted.follow(divisionOf(request.getServerRequest()));
         // Sync first, because Ratis does not install the same snapshot again.
         syncFiles(chunk, reply);
         requireOnDisk(request);
         syncPlace();
       }
-      return answer;
+      return response;
     }
   }
 
@@ -172,10 +172,10 @@ public final class RaftRpcGuard implements InvocationHandler {
 
   private CompletableFuture<AppendEntriesReplyProto> told(
       AppendEntriesRequestProto request, RaftServer.Division division) throws IOException {
-    CompletableFuture<AppendEntriesReplyProto> answer = server.appendEntriesAsync(request);
+    CompletableFuture<AppendEntriesReplyProto> response = server.appendEntriesAsync(request);
     demoted.follow(division);
     votes.sync();
-    return answer.thenCompose(
+    return response.thenCompose(
         reply ->
             reply.getResult() == AppendResult.SUCCESS
                 ? votes.whenOnDisk(request.getLeaderTerm()).thenApply(_ -> reply)
@@ -199,7 +199,7 @@ public final class RaftRpcGuard implements InvocationHandler {
     }
     if (chunk.getDone()) {
       isPlaceUnsynced = true;
-      entries.beginAnew();
+      entries.restart();
       LOG.info(
           getMarker("IncomingCalls.the-snapshot-of-is-in-place"),
           "the snapshot of {} is in place",

@@ -49,8 +49,8 @@ final class RaftWire {
   private RaftWire() {}
 
   private static <Q extends MessageLite, A extends MessageLite> MethodDescriptor<Q, A> method(
-      String name, MethodType type, Parser<Q> requests, Parser<A> answers) {
-    return MethodDescriptor.newBuilder(new Messages<>(requests), new Messages<>(answers))
+      String name, MethodType type, Parser<Q> requests, Parser<A> responses) {
+    return MethodDescriptor.newBuilder(new Messages<>(requests), new Messages<>(responses))
         .setType(type)
         .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, name))
         .build();

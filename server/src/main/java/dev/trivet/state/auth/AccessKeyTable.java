@@ -4,11 +4,11 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.UpdateAccessKey;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -100,10 +100,10 @@ public final class AccessKeyTable {
   private static Outcome update(EntryContext context, AccessRules rules, UpdateAccessKey command) {
     AccessKeyRecord key = find(context.rows(), command.getAccessKeyId());
     if (key == null) {
-      return EntryContext.refuse(ErrorCode.ACCESS_KEY_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.ACCESS_KEY_NOT_FOUND);
     }
     if (command.getConfirm() && !rules.isEnabled()) {
-      return EntryContext.refuse(ErrorCode.AUTH_NOT_ENABLED);
+      return EntryContext.reject(ErrorCode.AUTH_NOT_ENABLED);
     }
     AccessKeyRecord changed =
         command.getConfirm()
@@ -114,7 +114,7 @@ public final class AccessKeyTable {
   }
 
   /** Null unless the key is for a bucket that it could not use, which is likely to be a mistake. */
-  private static @Nullable Outcome refuseBucket(
+  private static @Nullable Outcome rejectBucket(
       Rows rows, AccessRules rules, CreateAccessKeyRequest settings) {
     String name = settings.getBucket();
     if (name.isEmpty()) {
@@ -122,15 +122,15 @@ public final class AccessKeyTable {
     }
     BucketRecord bucket = ObjectQueries.bucket(rows, name);
     if (bucket == null) {
-      return EntryContext.refuse(ErrorCode.BUCKET_NOT_FOUND, "no bucket '" + name + "'");
+      return EntryContext.reject(ErrorCode.BUCKET_NOT_FOUND, "no bucket '" + name + "'");
     }
     StorageAccess access =
-        new StorageAccess(rules, rows, Asker.newBuilder().setUser(settings.getUser()).build());
+        new StorageAccess(rules, rows, Principal.newBuilder().setUser(settings.getUser()).build());
     boolean isAllowed = settings.getReadOnly() ? access.mayRead(bucket) : access.mayWrite(bucket);
     // A policy may give the user access, which only the S3 API can tell.
     return isAllowed || bucket.getPolicyVersion() != 0
         ? null
-        : EntryContext.refuse(
+        : EntryContext.reject(
             ErrorCode.PERMISSION_DENIED,
             "permission denied: user '"
                 + settings.getUser()
@@ -145,26 +145,26 @@ public final class AccessKeyTable {
   }
 
   private static Outcome create(
-      EntryContext context, AccessRules rules, Asker caller, AccessKeyRecord key) {
+      EntryContext context, AccessRules rules, Principal caller, AccessKeyRecord key) {
     String user = userOf(key);
     if (!mayManage(rules, caller, user)) {
-      return EntryContext.refuse(ErrorCode.PERMISSION_DENIED);
+      return EntryContext.reject(ErrorCode.PERMISSION_DENIED);
     }
     if (rules.isEnabled() && AuthRows.user(context.rows(), user) == null) {
-      return EntryContext.refuse(ErrorCode.USER_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.USER_NOT_FOUND);
     }
     // A node may propose the same command twice. A random id is then the same key; for an
     // imported id, the proposer compares the result.
     AccessKeyRecord stored = find(context.rows(), key.getId());
     if (stored == null) {
-      Outcome unusable = refuseBucket(context.rows(), rules, key.getSettings());
+      Outcome unusable = rejectBucket(context.rows(), rules, key.getSettings());
       if (unusable != null) {
         return unusable;
       }
       List<AccessKeyRecord> all = all(context.rows());
       long ofUser = all.stream().filter(each -> userOf(each).equals(user)).count();
       if (all.size() >= MAX_KEYS || ofUser >= MAX_KEYS_PER_USER) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT,
             "a user has at most " + MAX_KEYS_PER_USER + " access keys, and a cluster " + MAX_KEYS);
       }
@@ -180,20 +180,21 @@ public final class AccessKeyTable {
     return Outcome.newBuilder().setAccessKey(stored).build();
   }
 
-  private static Outcome delete(EntryContext context, AccessRules rules, Asker caller, String id) {
+  private static Outcome delete(
+      EntryContext context, AccessRules rules, Principal caller, String id) {
     AccessKeyRecord key = find(context.rows(), id);
     if (key == null) {
-      return EntryContext.refuse(ErrorCode.ACCESS_KEY_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.ACCESS_KEY_NOT_FOUND);
     }
     if (!mayManage(rules, caller, userOf(key))) {
-      return EntryContext.refuse(ErrorCode.PERMISSION_DENIED);
+      return EntryContext.reject(ErrorCode.PERMISSION_DENIED);
     }
     context.rows().delete(Table.ACCESS_KEY, AuthRows.nameKey(id));
     return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
   }
 
-  private static boolean mayManage(AccessRules rules, Asker caller, String user) {
-    return rules.refuseRoot(caller) == null || caller.getUser().equals(user);
+  private static boolean mayManage(AccessRules rules, Principal caller, String user) {
+    return rules.rejectRoot(caller) == null || caller.getUser().equals(user);
   }
 
   private static String userOf(AccessKeyRecord key) {

@@ -1,10 +1,10 @@
 package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.DriverRole;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
-import dev.trivet.proto.log.Asker;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.UserRecord;
@@ -107,33 +107,33 @@ public final class AccessRules {
   }
 
   /** Requires that the caller was authenticated at the current auth revision. */
-  public @Nullable ErrorCode refuseRevision(Asker asker) {
+  public @Nullable ErrorCode rejectRevision(Principal principal) {
     if (!isEnabled || isClosed) {
       return isClosed ? ErrorCode.NO_LEADER : null;
     }
-    return asker.getAuthRevision() < revision ? ErrorCode.AUTH_REVISION_OLD : null;
+    return principal.getAuthRevision() < revision ? ErrorCode.AUTH_REVISION_OLD : null;
   }
 
   /** Requires any valid user. */
-  public @Nullable ErrorCode refuseUser(Asker asker) {
+  public @Nullable ErrorCode rejectUser(Principal principal) {
     if (!isEnabled || isClosed) {
       return isClosed ? ErrorCode.NO_LEADER : null;
     }
-    if (asker.getUser().isEmpty()) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    return users.containsKey(asker.getUser()) ? null : ErrorCode.PERMISSION_DENIED;
+    return users.containsKey(principal.getUser()) ? null : ErrorCode.PERMISSION_DENIED;
   }
 
   /** Requires the root role. As in etcd, an older auth revision is accepted here. */
-  public @Nullable ErrorCode refuseRoot(Asker asker) {
+  public @Nullable ErrorCode rejectRoot(Principal principal) {
     if (!isEnabled || isClosed) {
       return isClosed ? ErrorCode.NO_LEADER : null;
     }
-    if (asker.getUser().isEmpty()) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    User user = users.get(asker.getUser());
+    User user = users.get(principal.getUser());
     if (user == null) {
       return ErrorCode.USER_NOT_FOUND;
     }
@@ -141,13 +141,13 @@ public final class AccessRules {
   }
 
   /** Requires read access to a key range, given as in a request. */
-  public @Nullable ErrorCode refuseRead(Asker asker, ByteString key, ByteString end) {
-    return refuse(asker, Access.READ, key, end);
+  public @Nullable ErrorCode rejectRead(Principal principal, ByteString key, ByteString end) {
+    return reject(principal, Access.READ, key, end);
   }
 
   /** Requires write access to a key range. */
-  public @Nullable ErrorCode refuseWrite(Asker asker, ByteString key, ByteString end) {
-    return refuse(asker, Access.WRITE, key, end);
+  public @Nullable ErrorCode rejectWrite(Principal principal, ByteString key, ByteString end) {
+    return reject(principal, Access.WRITE, key, end);
   }
 
   /**
@@ -169,17 +169,18 @@ public final class AccessRules {
     WRITE
   }
 
-  private @Nullable ErrorCode refuse(Asker asker, Access access, ByteString key, ByteString end) {
+  private @Nullable ErrorCode reject(
+      Principal principal, Access access, ByteString key, ByteString end) {
     if (!isEnabled || isClosed) {
       return isClosed ? ErrorCode.NO_LEADER : null;
     }
-    if (asker.getUser().isEmpty()) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
-    if (asker.getAuthRevision() < revision) {
+    if (principal.getAuthRevision() < revision) {
       return ErrorCode.AUTH_REVISION_OLD;
     }
-    User user = users.get(asker.getUser());
+    User user = users.get(principal.getUser());
     return user != null && (user.isRoot() || user.grants(access).cover(key, end))
         ? null
         : ErrorCode.PERMISSION_DENIED;

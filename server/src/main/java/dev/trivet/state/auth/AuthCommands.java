@@ -1,9 +1,9 @@
 package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.StorageRoles;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.common.StorageRoles;
 import dev.trivet.proto.etcd.AuthRoleGrantPermissionRequest;
 import dev.trivet.proto.etcd.AuthRoleRevokePermissionRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
@@ -83,7 +83,7 @@ public final class AuthCommands {
   public static Outcome apply(EntryContext context, Command command) {
     AuthCommands commands = new AuthCommands(context);
     if (changesRules(command) && context.get(Counter.REVISION) == 0) {
-      return EntryContext.refuse(ErrorCode.RESTORING);
+      return EntryContext.reject(ErrorCode.RESTORING);
     }
     try {
       switch (command.getKindCase()) {
@@ -111,8 +111,8 @@ public final class AuthCommands {
         case END_TOKEN -> AuthTokens.logOut(context, command.getEndToken().getId());
         default -> throw new IllegalArgumentException("not of users: " + command.getKindCase());
       }
-    } catch (TrivetException refusal) {
-      return EntryContext.refuse(refusal.code(), String.valueOf(refusal.getMessage()));
+    } catch (TrivetException rejection) {
+      return EntryContext.reject(rejection.code(), String.valueOf(rejection.getMessage()));
     }
     return Outcome.newBuilder()
         .setAuth(AuthResult.newBuilder().setRevision(context.get(Counter.REVISION)))

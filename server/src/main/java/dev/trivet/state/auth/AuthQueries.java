@@ -1,8 +1,8 @@
 package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.StorageRoles;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.RoleRecord;

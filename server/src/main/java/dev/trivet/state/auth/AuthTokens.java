@@ -104,14 +104,14 @@ public final class AuthTokens {
 
   static Outcome issue(EntryContext context, IssueToken command) {
     if (context.get(Counter.AUTH_ENABLED) == 0) {
-      return EntryContext.refuse(ErrorCode.AUTH_NOT_ENABLED);
+      return EntryContext.reject(ErrorCode.AUTH_NOT_ENABLED);
     }
     UserRecord user = AuthRows.user(context.rows(), command.getUser());
     if (user == null || !isCurrent(user, command)) {
-      return EntryContext.refuse(ErrorCode.AUTH_FAILED);
+      return EntryContext.reject(ErrorCode.AUTH_FAILED);
     }
     if (context.get(Counter.AUTH_TOKENS) >= MAX_TOKENS) {
-      return EntryContext.refuse(ErrorCode.TOO_MANY_REQUESTS);
+      return EntryContext.reject(ErrorCode.TOO_MANY_REQUESTS);
     }
     TokenRecord token =
         TokenRecord.newBuilder()

@@ -2,8 +2,8 @@ package dev.trivet.state.auth;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.PolicyGrant;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.store.Rows;
 import java.util.List;
 
@@ -15,11 +15,11 @@ import java.util.List;
  */
 public final class BucketAccess {
   private final AccessRules rules;
-  private final Asker caller;
+  private final Principal caller;
   private final List<PolicyGrant> grants;
   private final StorageAccess own;
 
-  public BucketAccess(AccessRules rules, Rows rows, Asker caller, List<PolicyGrant> grants) {
+  public BucketAccess(AccessRules rules, Rows rows, Principal caller, List<PolicyGrant> grants) {
     this.rules = rules;
     this.caller = caller;
     this.grants = grants;
@@ -75,11 +75,11 @@ public final class BucketAccess {
   }
 
   public void requireRoot(String action) {
-    require(rules.refuseRoot(caller) == null, action);
+    require(rules.rejectRoot(caller) == null, action);
   }
 
   private boolean isUser() {
-    return rules.refuseUser(caller) == null;
+    return rules.rejectUser(caller) == null;
   }
 
   private boolean isOwner(BucketRecord bucket) {
@@ -102,7 +102,7 @@ public final class BucketAccess {
     if (isAllowed) {
       return;
     }
-    if (rules.refuseUser(caller) == ErrorCode.NO_LEADER) {
+    if (rules.rejectUser(caller) == ErrorCode.NO_LEADER) {
       throw ErrorCode.NO_LEADER.exception();
     }
     String who =

@@ -1,15 +1,15 @@
 package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.DriverRole;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Compare;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.leases.LeaseQueries;
@@ -27,40 +27,40 @@ public final class Permissions {
 
   private final AccessRules rules;
   private final Rows rows;
-  private final Asker asker;
+  private final Principal principal;
 
-  private Permissions(AccessRules rules, Rows rows, Asker asker) {
+  private Permissions(AccessRules rules, Rows rows, Principal principal) {
     this.rules = rules;
     this.rows = rows;
-    this.asker = asker;
+    this.principal = principal;
   }
 
   /** Whether a command may be applied to these rows. */
-  public static @Nullable ErrorCode refuse(AccessRules rules, Rows rows, Command command) {
+  public static @Nullable ErrorCode reject(AccessRules rules, Rows rows, Command command) {
     return rules.isEnabled()
         ? new Permissions(rules, rows, command.getAskedBy()).judge(command)
         : null;
   }
 
   /** Whether a transaction that only reads may read these rows. */
-  public static @Nullable ErrorCode refuseReads(
-      AccessRules rules, Rows rows, Asker asker, TxnRequest request) {
-    return rules.isEnabled() ? new Permissions(rules, rows, asker).judge(request) : null;
+  public static @Nullable ErrorCode rejectReads(
+      AccessRules rules, Rows rows, Principal principal, TxnRequest request) {
+    return rules.isEnabled() ? new Permissions(rules, rows, principal).judge(request) : null;
   }
 
   /** Whether the keys on a lease may be revealed. */
-  public static @Nullable ErrorCode refuseKeysOf(
-      AccessRules rules, Rows rows, Asker asker, long lease) {
+  public static @Nullable ErrorCode rejectKeysOf(
+      AccessRules rules, Rows rows, Principal principal, long lease) {
     return rules.isEnabled()
-        ? new Permissions(rules, rows, asker).judgeLease(lease, rules::refuseRead)
+        ? new Permissions(rules, rows, principal).judgeLease(lease, rules::rejectRead)
         : null;
   }
 
   /** Whether a lease may be renewed, which keeps all its keys alive. */
-  public static @Nullable ErrorCode refuseRenewal(
-      AccessRules rules, Rows rows, Asker asker, long lease) {
+  public static @Nullable ErrorCode rejectRenewal(
+      AccessRules rules, Rows rows, Principal principal, long lease) {
     return rules.isEnabled()
-        ? new Permissions(rules, rows, asker).judgeLease(lease, rules::refuseWrite)
+        ? new Permissions(rules, rows, principal).judgeLease(lease, rules::rejectWrite)
         : null;
   }
 
@@ -69,8 +69,8 @@ public final class Permissions {
       case PUT -> judge(command.getPut());
       case DELETE_RANGE -> judge(command.getDeleteRange());
       case TXN -> judge(command.getTxn());
-      case LEASE_REVOKE -> judgeLease(command.getLeaseRevoke().getID(), rules::refuseWrite);
-      case LEASE_RENEW -> judgeLease(command.getLeaseRenew().getID(), rules::refuseWrite);
+      case LEASE_REVOKE -> judgeLease(command.getLeaseRevoke().getID(), rules::rejectWrite);
+      case LEASE_RENEW -> judgeLease(command.getLeaseRenew().getID(), rules::rejectWrite);
       case LEASE_GRANT,
           CREATE_BUCKET,
           DELETE_BUCKET,
@@ -87,18 +87,20 @@ public final class Permissions {
           DESCRIBE_SESSION,
           UPDATE_MOUNT,
           MUTATE_VOLUME ->
-          rules.refuseUser(asker);
-      case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> rules.refuseUser(asker);
+          rules.rejectUser(principal);
+      case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> rules.rejectUser(principal);
       case UPDATE_ACCESS_KEY ->
-          command.getUpdateAccessKey().getConfirm() ? rules.refuseRoot(asker) : null;
+          command.getUpdateAccessKey().getConfirm() ? rules.rejectRoot(principal) : null;
       // BucketAccess decides about buckets, because a policy may admit anonymous callers.
       case OBJECT ->
           command.getObject().hasTransaction()
               ? judge(command.getObject().getTransaction().getKeys())
               : null;
-      case WEBHOOK -> command.getWebhook().hasProgress() ? null : rules.refuseRoot(asker);
+      case WEBHOOK -> command.getWebhook().hasProgress() ? null : rules.rejectRoot(principal);
       case UPDATE_VOLUME ->
-          command.getUpdateVolume().hasOwner() ? rules.refuseRoot(asker) : rules.refuseUser(asker);
+          command.getUpdateVolume().hasOwner()
+              ? rules.rejectRoot(principal)
+              : rules.rejectUser(principal);
       case COMPACT,
           CHANGE_SETTINGS,
           SET_BUCKET_OWNER,
@@ -116,22 +118,22 @@ public final class Permissions {
           DELETE_ROLE,
           GRANT_PERMISSION,
           REVOKE_PERMISSION ->
-          rules.refuseRoot(asker);
+          rules.rejectRoot(principal);
       // The end of a restore activates the snapshot's users. A retry of it does nothing.
       case RESTORE ->
           command.getRestore().hasEnd() && isRestored(command.getRestore().getEnd().getId())
               ? null
-              : rules.refuseRoot(asker);
-      case ERASURE -> command.getErasure().hasStart() ? rules.refuseRoot(asker) : null;
+              : rules.rejectRoot(principal);
+      case ERASURE -> command.getErasure().hasStart() ? rules.rejectRoot(principal) : null;
       case SERVER_REPORT ->
-          rules.hasRole(asker.getUser(), DriverRole.NAME) ? null : rules.refuseRoot(asker);
-      case BACKUP_RUN, STANDBY -> rules.refuseRoot(asker);
+          rules.hasRole(principal.getUser(), DriverRole.NAME) ? null : rules.rejectRoot(principal);
+      case BACKUP_RUN, STANDBY -> rules.rejectRoot(principal);
       case RESTORE_STEP ->
           isRestored(command.getRestoreStep().getFinish().getId())
                   && command.getRestoreStep().getFinish().getId() != 0
                   && RestoreJobs.active(rows, command.getRestoreStep().getJob()) == null
               ? null
-              : rules.refuseRoot(asker);
+              : rules.rejectRoot(principal);
       // Nodes propose these on their own, or after they have verified a password or token.
       case TAKE_LEADERSHIP,
           RAISE_FEATURE_LEVEL,
@@ -158,47 +160,47 @@ public final class Permissions {
   }
 
   private @Nullable ErrorCode judge(PutRequest request) {
-    ErrorCode refusal = rules.refuseWrite(asker, request.getKey(), ByteString.EMPTY);
+    ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), ByteString.EMPTY);
     // Attaching a key to a lease ties it to the lease's other keys, so it needs write access to all
     // of them.
-    if (refusal == null && request.getLease() != 0) {
-      refusal = judgeLease(request.getLease(), rules::refuseWrite);
+    if (rejection == null && request.getLease() != 0) {
+      rejection = judgeLease(request.getLease(), rules::rejectWrite);
     }
-    if (refusal == null && request.getPrevKv()) {
-      refusal = rules.refuseRead(asker, request.getKey(), ByteString.EMPTY);
+    if (rejection == null && request.getPrevKv()) {
+      rejection = rules.rejectRead(principal, request.getKey(), ByteString.EMPTY);
     }
-    return refusal;
+    return rejection;
   }
 
   private @Nullable ErrorCode judge(DeleteRangeRequest request) {
-    ErrorCode refusal = rules.refuseWrite(asker, request.getKey(), request.getRangeEnd());
-    return refusal == null && request.getPrevKv()
-        ? rules.refuseRead(asker, request.getKey(), request.getRangeEnd())
-        : refusal;
+    ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), request.getRangeEnd());
+    return rejection == null && request.getPrevKv()
+        ? rules.rejectRead(principal, request.getKey(), request.getRangeEnd())
+        : rejection;
   }
 
   private @Nullable ErrorCode judge(TxnRequest request) {
     // A transaction without operations touches no key, but still reveals the revision.
-    if (asker.getUser().isEmpty()) {
+    if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
     }
     for (Compare compare : request.getCompareList()) {
-      ErrorCode refusal = rules.refuseRead(asker, compare.getKey(), compare.getRangeEnd());
-      if (refusal != null) {
-        return refusal;
+      ErrorCode rejection = rules.rejectRead(principal, compare.getKey(), compare.getRangeEnd());
+      if (rejection != null) {
+        return rejection;
       }
     }
-    ErrorCode refusal = judge(request.getSuccessList());
-    return refusal == null ? judge(request.getFailureList()) : refusal;
+    ErrorCode rejection = judge(request.getSuccessList());
+    return rejection == null ? judge(request.getFailureList()) : rejection;
   }
 
   private @Nullable ErrorCode judge(List<RequestOp> operations) {
     for (RequestOp operation : operations) {
-      ErrorCode refusal =
+      ErrorCode rejection =
           switch (operation.getRequestCase()) {
             case REQUEST_RANGE ->
-                rules.refuseRead(
-                    asker,
+                rules.rejectRead(
+                    principal,
                     operation.getRequestRange().getKey(),
                     operation.getRequestRange().getRangeEnd());
             case REQUEST_PUT -> judge(operation.getRequestPut());
@@ -206,20 +208,20 @@ public final class Permissions {
             case REQUEST_TXN -> judge(operation.getRequestTxn());
             case REQUEST_NOT_SET -> null;
           };
-      if (refusal != null) {
-        return refusal;
+      if (rejection != null) {
+        return rejection;
       }
     }
     return null;
   }
 
   private interface Range {
-    @Nullable ErrorCode refuse(Asker asker, ByteString key, ByteString end);
+    @Nullable ErrorCode reject(Principal principal, ByteString key, ByteString end);
   }
 
   private @Nullable ErrorCode judgeLease(long lease, Range range) {
-    ErrorCode userError = rules.refuseUser(asker);
-    if (userError != null || rules.refuseRoot(asker) == null) {
+    ErrorCode userError = rules.rejectUser(principal);
+    if (userError != null || rules.rejectRoot(principal) == null) {
       return userError;
     }
     LeaseQueries.Bounds bounds = LeaseQueries.boundsOf(rows, lease);
@@ -227,9 +229,9 @@ public final class Permissions {
       return null;
     }
     // A lease may have very many keys. Usually one permission covers them all.
-    if (range.refuse(asker, bounds.first(), bounds.last().concat(ZERO)) == null) {
+    if (range.reject(principal, bounds.first(), bounds.last().concat(ZERO)) == null) {
       return null;
     }
-    return LeaseQueries.firstOf(rows, lease, key -> range.refuse(asker, key, ByteString.EMPTY));
+    return LeaseQueries.firstOf(rows, lease, key -> range.reject(principal, key, ByteString.EMPTY));
   }
 }

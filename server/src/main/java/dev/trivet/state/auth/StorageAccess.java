@@ -1,10 +1,10 @@
 package dev.trivet.state.auth;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.DriverRole;
 import dev.trivet.common.StorageRoles;
-import dev.trivet.proto.log.Asker;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.StoragePermission;
 import dev.trivet.proto.log.VolumeRecord;
@@ -28,15 +28,15 @@ import org.jspecify.annotations.Nullable;
 public final class StorageAccess {
   private final AccessRules rules;
   private final Rows rows;
-  private final Asker caller;
+  private final Principal caller;
 
-  public StorageAccess(AccessRules rules, Rows rows, Asker caller) {
+  public StorageAccess(AccessRules rules, Rows rows, Principal caller) {
     this.rules = rules;
     this.rows = rows;
     this.caller = caller;
   }
 
-  public Asker caller() {
+  public Principal caller() {
     return caller;
   }
 
@@ -56,10 +56,10 @@ public final class StorageAccess {
     String driver = rules.driverUser();
     if (driver == null
         || FeatureLevel.in(rows) < FeatureLevel.VERSION_0_5
-        || rules.refuseRoot(caller) != null) {
+        || rules.rejectRoot(caller) != null) {
       return owner();
     }
-    Asker asDriver = caller.toBuilder().setUser(driver).build();
+    Principal asDriver = caller.toBuilder().setUser(driver).build();
     return source == null || new StorageAccess(rules, rows, asDriver).mayRead(source)
         ? driver
         : owner();
@@ -206,7 +206,7 @@ public final class StorageAccess {
   }
 
   private boolean isUnrestricted() {
-    return rules.refuseRoot(caller) == null || Counter.STORAGE_OPEN.in(rows) != 0;
+    return rules.rejectRoot(caller) == null || Counter.STORAGE_OPEN.in(rows) != 0;
   }
 
   private void require(boolean isAllowed, String action) {

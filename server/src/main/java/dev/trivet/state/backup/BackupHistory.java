@@ -60,12 +60,12 @@ public final class BackupHistory {
   static Outcome update(EntryContext context, HistoryUpdate update) {
     BackupRecord added = update.getAdded();
     if (update.getRemovedIdsCount() > MAX_REMOVED || added.getSerializedSize() > MAX_RECORD_BYTES) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "an update of the backup history removes at most 128 backups and adds at most 32 KiB");
     }
     if (update.hasAdded() && !ID.matcher(added.getId()).matches()) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT, "a backup's id has the form 20260302T091407Z-0123abcd");
     }
     for (String id : update.getRemovedIdsList()) {

@@ -59,7 +59,7 @@ public final class BackupRuns {
       return BackupSchedules.update(context, update);
     }
     if (update.getResult().getSerializedSize() > MAX_RESULT_BYTES) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT, "a backup's result has at most 4,096 bytes");
     }
     byte[] row = context.rows().get(Table.BACKUP, key(update.getRun()));
@@ -68,7 +68,7 @@ public final class BackupRuns {
       // A run that has expired begins again: its backup fails only if an extent is gone.
       case RENEW -> {
         if (run == null && runs(context.rows()).size() >= MAX_RUNS) {
-          return EntryContext.refuse(
+          return EntryContext.reject(
               ErrorCode.TOO_MANY_REQUESTS, MAX_RUNS + " backups are running, which is the most");
         }
         renew(context, update.getRun(), run == null ? context.timeMillis() : run.getBeganMillis());
@@ -79,7 +79,7 @@ public final class BackupRuns {
         }
       }
       case STEP_UNSPECIFIED, UNRECOGNIZED -> {
-        return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "unknown step of a backup run");
+        return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "unknown step of a backup run");
       }
     }
     return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();

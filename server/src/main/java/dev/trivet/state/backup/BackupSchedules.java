@@ -22,7 +22,7 @@ final class BackupSchedules {
     if (update.getSerializedSize() > MAX_BYTES
         || Long.compareUnsigned(schedule.getIntervalMillis(), MAX_INTERVAL_MILLIS) > 0
         || Long.compareUnsigned(schedule.getVerifyIntervalMillis(), MAX_INTERVAL_MILLIS) > 0) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a schedule or verification has at most 8 KiB, and intervals of at most a year");
     }

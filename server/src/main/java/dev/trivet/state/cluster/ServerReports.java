@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.log.Done;
+import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.services.Baseline;
 import dev.trivet.proto.services.ServerReport;
 import dev.trivet.proto.services.SwarmServer;
-import dev.trivet.proto.log.Done;
-import dev.trivet.proto.log.Outcome;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
@@ -72,10 +72,10 @@ public final class ServerReports {
   public static Outcome apply(EntryContext context, ServerReport report) {
     String fault = fault(report);
     if (fault != null) {
-      return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, fault);
+      return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, fault);
     }
     if (context.rows().get(Table.SERVER_REPORT, key(report)) == null && !makeRoom(context)) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.TOO_MANY_REQUESTS, MAX_SERVERS + " servers report, which is the most");
     }
     ServerReport stored = report.toBuilder().setReportedMillis(context.timeMillis()).build();

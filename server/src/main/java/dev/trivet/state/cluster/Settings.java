@@ -40,14 +40,14 @@ public final class Settings {
   public static Outcome change(EntryContext context, ClusterSettings command) {
     long retention = command.getTrashRetentionMillis();
     if (retention < 0 || retention > MAX_TRASH_RETENTION_MILLIS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "the trash retention must be between 0 and 365 days, got " + retention + " ms");
     }
     long healAfter = command.getHealAfterMillis();
     if (healAfter != 0
         && (healAfter < MIN_HEAL_AFTER_MILLIS || healAfter > MAX_HEAL_AFTER_MILLIS)) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "the heal delay must be 0 (never) or between 1 second and 365 days, got "
               + healAfter
@@ -55,7 +55,7 @@ public final class Settings {
     }
     long bandwidth = command.getMoveBytesPerSecond();
     if (bandwidth != 0 && bandwidth < MIN_MOVE_BYTES_PER_SECOND) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "the move bandwidth must be 0 (no limit) or at least 64 KiB/s, got "
               + bandwidth

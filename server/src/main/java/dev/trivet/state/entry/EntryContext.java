@@ -121,11 +121,11 @@ public final class EntryContext {
   }
 
   /** A rejection with the code's default text. */
-  public static Outcome refuse(ErrorCode code) {
-    return refuse(code, code.text());
+  public static Outcome reject(ErrorCode code) {
+    return reject(code, code.text());
   }
 
-  public static Outcome refuse(ErrorCode code, String message) {
+  public static Outcome reject(ErrorCode code, String message) {
     return Outcome.newBuilder()
         .setRefusal(Refusal.newBuilder().setCode(code.name()).setMessage(message))
         .build();

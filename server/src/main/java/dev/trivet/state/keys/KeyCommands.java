@@ -39,8 +39,8 @@ public final class KeyCommands {
       PutResponse response = put(writer, request);
       writer.finish();
       return Outcome.newBuilder().setPut(response).build();
-    } catch (TrivetException refusal) {
-      return EntryContext.refuse(refusal.code(), text(refusal));
+    } catch (TrivetException rejection) {
+      return EntryContext.reject(rejection.code(), text(rejection));
     }
   }
 
@@ -60,9 +60,9 @@ public final class KeyCommands {
       }
       writer.finish();
       return Outcome.newBuilder().setDeleteRange(response).build();
-    } catch (TrivetException refusal) {
+    } catch (TrivetException rejection) {
       context.rollback();
-      return EntryContext.refuse(refusal.code(), text(refusal));
+      return EntryContext.reject(rejection.code(), text(rejection));
     }
   }
 
@@ -71,9 +71,9 @@ public final class KeyCommands {
     try {
       KeyRequests.check(request);
       return Outcome.newBuilder().setTxn(Transaction.apply(context, request)).build();
-    } catch (TrivetException refusal) {
+    } catch (TrivetException rejection) {
       context.rollback();
-      return EntryContext.refuse(refusal.code(), text(refusal));
+      return EntryContext.reject(rejection.code(), text(rejection));
     }
   }
 
@@ -93,10 +93,10 @@ public final class KeyCommands {
   public static Outcome compact(EntryContext context, CompactionRequest request) {
     long revision = request.getRevision();
     if (revision <= context.get(Counter.COMPACTED_REVISION)) {
-      return EntryContext.refuse(ErrorCode.COMPACTED);
+      return EntryContext.reject(ErrorCode.COMPACTED);
     }
     if (revision > context.get(Counter.REVISION)) {
-      return EntryContext.refuse(ErrorCode.FUTURE_REVISION);
+      return EntryContext.reject(ErrorCode.FUTURE_REVISION);
     }
     context.set(Counter.COMPACTED_REVISION, revision);
     context.tell(new Change.Compacted(revision));
@@ -131,8 +131,8 @@ public final class KeyCommands {
     return ResponseHeader.newBuilder().setRevision(revision).build();
   }
 
-  private static String text(TrivetException refusal) {
-    String message = refusal.getMessage();
-    return message == null ? refusal.code().text() : message;
+  private static String text(TrivetException rejection) {
+    String message = rejection.getMessage();
+    return message == null ? rejection.code().text() : message;
   }
 }

@@ -23,7 +23,7 @@ public final class KeyQueries {
    */
   public static RangeResponse range(Rows rows, RangeRequest request, long maxBytes) {
     long now = Counter.readableRevision(rows);
-    RangeAnswer answer = new RangeAnswer(request, maxBytes);
+    RangeResponseBuilder answer = new RangeResponseBuilder(request, maxBytes);
     walk(rows, request, now, answer);
     return answer.response(now);
   }
@@ -64,7 +64,7 @@ public final class KeyQueries {
     if (range.isEmpty()) {
       return;
     }
-    boolean isBackward = RangeAnswer.isBackward(request);
+    boolean isBackward = RangeResponseBuilder.isBackward(request);
     if (at > 0 && at < now) {
       KeyWalk.past(rows, range, at, isBackward, visitor);
     } else {

@@ -58,7 +58,7 @@ final class KeyWalk {
       }
       return;
     }
-    try (PastWalk walk = new PastWalk(rows, range, at, isBackward)) {
+    try (RevisionIterator walk = new RevisionIterator(rows, range, at, isBackward)) {
       boolean isThere = true;
       while (isThere && !visitor.isDone()) {
         isThere = walk.next(visitor);

@@ -45,7 +45,7 @@ public final class LayoutCommands {
       return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
     } catch (TrivetException rejection) {
       context.rollback();
-      return EntryContext.refuse(rejection.code(), String.valueOf(rejection.getMessage()));
+      return EntryContext.reject(rejection.code(), String.valueOf(rejection.getMessage()));
     }
   }
 

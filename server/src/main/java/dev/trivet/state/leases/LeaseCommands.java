@@ -34,10 +34,10 @@ public final class LeaseCommands {
 
   public static Outcome grant(EntryContext context, LeaseGrantRequest request) {
     if (request.getTTL() > MAX_TTL_SECONDS) {
-      return EntryContext.refuse(ErrorCode.LEASE_TTL_TOO_LARGE);
+      return EntryContext.reject(ErrorCode.LEASE_TTL_TOO_LARGE);
     }
     if (LeaseRows.find(context.rows(), request.getID()) != null) {
-      return EntryContext.refuse(ErrorCode.LEASE_EXISTS);
+      return EntryContext.reject(ErrorCode.LEASE_EXISTS);
     }
     long ttl = Math.max(MIN_TTL_SECONDS, request.getTTL());
     write(
@@ -59,7 +59,7 @@ public final class LeaseCommands {
   public static Outcome revoke(EntryContext context, LeaseRevokeRequest request) {
     LeaseRecord lease = LeaseRows.find(context.rows(), request.getID());
     if (lease == null) {
-      return EntryContext.refuse(ErrorCode.LEASE_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.LEASE_NOT_FOUND);
     }
     end(context, lease);
     return Outcome.newBuilder()
@@ -93,7 +93,7 @@ public final class LeaseCommands {
   public static Outcome expireLeases(EntryContext context, ExpireLeases command) {
     long term = context.position().term();
     if (command.getTerm() != term) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.NOT_LEADER,
           "term %d judged, the entry is of term %d".formatted(command.getTerm(), term));
     }

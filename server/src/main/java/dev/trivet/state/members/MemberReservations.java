@@ -36,18 +36,18 @@ public final class MemberReservations {
     List<PlaceRecord> others =
         all(context.rows()).stream().filter(each -> each.getId() != wanted.getId()).toList();
     if (command.getIsChange() && before == null) {
-      return EntryContext.refuse(ErrorCode.MEMBER_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.MEMBER_NOT_FOUND);
     }
     if (others.stream().anyMatch(each -> haveCommon(each, wanted))) {
-      return EntryContext.refuse(ErrorCode.PEER_URL_EXISTS);
+      return EntryContext.reject(ErrorCode.PEER_URL_EXISTS);
     }
     if (!command.getIsChange()
         && wanted.getIsLearner()
         && others.stream().anyMatch(PlaceRecord::getIsLearner)) {
-      return EntryContext.refuse(ErrorCode.TOO_MANY_LEARNERS);
+      return EntryContext.reject(ErrorCode.TOO_MANY_LEARNERS);
     }
     if (others.size() >= MAX_PLACES) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.TOO_MANY_REQUESTS, MAX_PLACES + " members are expected already");
     }
     PlaceRecord kept =
@@ -60,7 +60,7 @@ public final class MemberReservations {
 
   public static Outcome giveUp(EntryContext context, GiveUpPlace command) {
     if (find(context.rows(), command.getId()) == null) {
-      return EntryContext.refuse(ErrorCode.MEMBER_NOT_FOUND);
+      return EntryContext.reject(ErrorCode.MEMBER_NOT_FOUND);
     }
     context.rows().delete(Table.PLACE, rowKey(command.getId()));
     return done();

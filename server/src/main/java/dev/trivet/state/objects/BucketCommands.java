@@ -50,7 +50,7 @@ public final class BucketCommands {
   }
 
   static void requireValidName(String name) {
-    if (!ObjectForms.isBucketName(name)) {
+    if (!ObjectValidation.isBucketName(name)) {
       throw ErrorCode.INVALID_BUCKET_NAME.exception(
           "invalid bucket name '"
               + name

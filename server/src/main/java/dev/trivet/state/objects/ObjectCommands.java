@@ -50,7 +50,7 @@ public final class ObjectCommands {
       return command.get();
     } catch (TrivetException e) {
       context.rollback();
-      return EntryContext.refuse(e.code(), String.valueOf(e.getMessage()));
+      return EntryContext.reject(e.code(), String.valueOf(e.getMessage()));
     }
   }
 
@@ -83,7 +83,7 @@ public final class ObjectCommands {
 
   /** The outcome is the manifest as it was stored. */
   public static Outcome commitManifest(EntryContext context, CommitManifest command) {
-    Outcome malformed = ObjectForms.refuseForm(command);
+    Outcome malformed = ObjectValidation.rejectForm(command);
     return malformed != null ? malformed : atomically(context, () -> commit(context, command));
   }
 

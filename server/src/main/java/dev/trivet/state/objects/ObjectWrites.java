@@ -36,8 +36,8 @@ public final class ObjectWrites {
 
   /** Fails as a put of this size would. */
   public static void checkPut(Rows rows, BucketRecord bucket, PutObject put, long sizeBytes) {
-    ObjectForms.requireKey(put.getKey());
-    ObjectForms.requireValid(put.getAttributes());
+    ObjectValidation.requireKey(put.getKey());
+    ObjectValidation.requireValid(put.getAttributes());
     ObjectLocks.requireValid(bucket, put.getAttributes(), Counter.LOG_TIME.in(rows));
     ObjectConditions.check(
         put.getConditions(), ObjectQueries.head(rows, put.getBucket(), put.getKey()));
@@ -53,7 +53,7 @@ public final class ObjectWrites {
 
   public static ObjectResult put(EntryContext context, PutObject command) {
     Content content = command.getContent();
-    ObjectForms.requireValid(content);
+    ObjectValidation.requireValid(content);
     BucketWriter bucket = BucketWriter.open(context, command.getBucket());
     checkPut(context.rows(), bucket.bucket(), command, content.getSizeBytes());
     requireUsable(context, content);
@@ -80,8 +80,8 @@ public final class ObjectWrites {
   }
 
   public static ObjectResult copy(EntryContext context, CopyObject command) {
-    ObjectForms.requireKey(command.getKey());
-    ObjectForms.requireValid(command.getAttributes());
+    ObjectValidation.requireKey(command.getKey());
+    ObjectValidation.requireValid(command.getAttributes());
     Checksums.requireValid(command.getChecksum());
     BucketWriter bucket = BucketWriter.open(context, command.getBucket());
     ObjectLocks.requireValid(bucket.bucket(), command.getAttributes(), context.timeMillis());
@@ -134,7 +134,7 @@ public final class ObjectWrites {
    */
   public static ObjectResult update(EntryContext context, UpdateObject command, boolean mayBypass) {
     ObjectName name = command.getObject();
-    ObjectForms.requireValidTags(command.getTags().getTagsMap());
+    ObjectValidation.requireValidTags(command.getTags().getTagsMap());
     BucketWriter bucket = BucketWriter.open(context, name.getBucket());
     if (command.hasRetention() || command.hasLegalHold()) {
       ObjectLocks.requireEnabled(bucket.bucket());
@@ -196,7 +196,7 @@ public final class ObjectWrites {
       EntryContext context, BucketWriter bucket, Deletion deletion, boolean isBypassed) {
     String key = deletion.getKey();
     String versionId = deletion.getVersionId();
-    ObjectForms.requireKey(key);
+    ObjectValidation.requireKey(key);
     Manifest target =
         versionId.isEmpty()
             ? bucket.current(key)

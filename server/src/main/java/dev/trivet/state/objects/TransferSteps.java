@@ -43,7 +43,7 @@ public final class TransferSteps {
 
   public static ObjectResult apply(EntryContext context, TransferStep step, String user) {
     ObjectName name = target(step);
-    ObjectForms.requireKey(name.getKey());
+    ObjectValidation.requireKey(name.getKey());
     requireValid(step);
     if (step.hasCreateUpload()) {
       return Uploads.create(context, step.getCreateUpload(), user, step.getResumeToken());

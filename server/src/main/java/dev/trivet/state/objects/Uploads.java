@@ -74,8 +74,8 @@ public final class Uploads {
 
   static ObjectResult create(
       EntryContext context, CreateUpload command, String user, String resumeToken) {
-    ObjectForms.requireKey(command.getKey());
-    ObjectForms.requireValid(command.getAttributes());
+    ObjectValidation.requireKey(command.getKey());
+    ObjectValidation.requireValid(command.getAttributes());
     Checksums.requireValidForUpload(command.getChecksum());
     BucketWriter bucket = BucketWriter.open(context, command.getBucket());
     ObjectLocks.requireValid(bucket.bucket(), command.getAttributes(), context.timeMillis());
@@ -100,7 +100,7 @@ public final class Uploads {
   public static ObjectResult putPart(EntryContext context, PutPart command) {
     Content content = command.getContent();
     requireNumber(command.getNumber());
-    ObjectForms.requireValid(content);
+    ObjectValidation.requireValid(content);
     if (content.getMd5().isEmpty() || !content.getInline().isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a part needs an MD5 and cannot be inline");
     }

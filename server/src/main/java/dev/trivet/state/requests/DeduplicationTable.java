@@ -45,7 +45,7 @@ public final class DeduplicationTable {
     if (id.getClient().size() != CLIENT_BYTES
         || Integer.compareUnsigned(id.getLane(), MAX_LANES) >= 0
         || id.getSequence() == 0) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a request's id has %d bytes, a lane below %d and a sequence: got %d bytes, lane %s, sequence %s"
               .formatted(
@@ -57,7 +57,7 @@ public final class DeduplicationTable {
     }
     byte[] client = id.getClient().toByteArray();
     if (!RequestClients.meet(context, client, id.getIsClientKnown())) {
-      return EntryContext.refuse(ErrorCode.REQUEST_FORGOTTEN);
+      return EntryContext.reject(ErrorCode.REQUEST_FORGOTTEN);
     }
     byte[] row = RequestRows.lane(client, id.getLane());
     @Nullable RequestAnswer last = read(context.rows().get(Table.REQUEST, row));
@@ -66,10 +66,10 @@ public final class DeduplicationTable {
       if (order == 0) {
         return last.hasOutcome()
             ? last.getOutcome()
-            : EntryContext.refuse(ErrorCode.ANSWER_FORGOTTEN);
+            : EntryContext.reject(ErrorCode.ANSWER_FORGOTTEN);
       }
       if (order < 0) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.REQUEST_FORGOTTEN,
             "request %s comes too late: the lane's last is %s"
                 .formatted(
@@ -82,11 +82,11 @@ public final class DeduplicationTable {
       // Not recorded, because the request is repeated with the same id.
       return outcome;
     }
-    RequestAnswer.Builder answer = RequestAnswer.newBuilder().setSequence(id.getSequence());
+    RequestAnswer.Builder response = RequestAnswer.newBuilder().setSequence(id.getSequence());
     if (outcome.getSerializedSize() <= MAX_ANSWER_BYTES) {
-      answer.setOutcome(outcome);
+      response.setOutcome(outcome);
     }
-    context.rows().put(Table.REQUEST, row, answer.build().toByteArray());
+    context.rows().put(Table.REQUEST, row, response.build().toByteArray());
     return outcome;
   }
 

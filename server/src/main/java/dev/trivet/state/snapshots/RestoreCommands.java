@@ -10,7 +10,7 @@ import dev.trivet.proto.snapshot.SnapshotPart;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
 import dev.trivet.state.auth.RestoredUsers;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -41,9 +41,9 @@ public final class RestoreCommands {
         case KIND_NOT_SET -> throw ErrorCode.INVALID_ARGUMENT.exception("an empty part");
       }
       return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
-    } catch (TrivetException refusal) {
+    } catch (TrivetException rejection) {
       context.rollback();
-      return EntryContext.refuse(refusal.code(), String.valueOf(refusal.getMessage()));
+      return EntryContext.reject(rejection.code(), String.valueOf(rejection.getMessage()));
     }
   }
 
@@ -113,7 +113,7 @@ public final class RestoreCommands {
     context.set(Counter.REVISION, end.getRevision());
     context.set(Counter.COMPACTED_REVISION, end.getCompactedRevision());
     RestoredUsers.end(context, end);
-    LostNumbers.skipRevisions(context, end.getRevisionBump());
+    CounterBump.skipRevisions(context, end.getRevisionBump());
     context.tell(new Change.Restored(context.get(Counter.REVISION)));
   }
 }

@@ -25,14 +25,14 @@ import dev.trivet.state.backup.RestoredIds;
 import dev.trivet.state.backup.content.RestoreSteps;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.staging.StagedRows;
 import dev.trivet.state.keys.RestoredKeys;
 import dev.trivet.state.keys.StandbyKeys;
 import dev.trivet.state.leases.RestoredLeases;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.StandbyBucket;
-import dev.trivet.state.volumes.Sweep;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.staging.StagedRows;
+import dev.trivet.state.volumes.VolumeGarbageCollector;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
@@ -111,7 +111,8 @@ final class ChunkStager {
             .putLong(id)
             .put(row.getKey().toByteArray())
             .array();
-    if (table == Table.SWEEP && !Sweep.isWellFormed(row.getKey(), row.getValue())) {
+    if (table == Table.SWEEP
+        && !VolumeGarbageCollector.isWellFormed(row.getKey(), row.getValue())) {
       throw malformed(table);
     }
     if (table == Table.VOLUME) {
@@ -120,12 +121,12 @@ final class ChunkStager {
         throw malformed(table);
       }
       put(Table.VOLUME_NAME, volume.getName().getBytes(UTF_8), key);
-      Sweep.jobsOfRestored(volume, this::put);
+      VolumeGarbageCollector.jobsOfRestored(volume, this::put);
     }
     put(
         table,
         key,
-        SavedRows.isSlice(table, key)
+        CopyOnWriteRows.isSlice(table, key)
             ? slice(row)
             : table == Table.VOLUME_SNAPSHOT
                 ? checked(VolumeSnapshot.parser(), row)

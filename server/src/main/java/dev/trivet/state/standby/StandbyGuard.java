@@ -15,13 +15,13 @@ public final class StandbyGuard {
   private StandbyGuard() {}
 
   /** Null if the command may be applied. */
-  public static @Nullable Outcome refuse(Rows rows, Command command) {
+  public static @Nullable Outcome reject(Rows rows, Command command) {
     if (command.hasOpenSession() && StandbyState.isMerging(rows)) {
       // Commands read the stored rows, which are now partly those of the former backup.
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.RESTORING, "the standby is applying a backup, and mounts must wait for that");
     }
-    return isAllowed(rows, command) ? null : EntryContext.refuse(ErrorCode.STANDBY);
+    return isAllowed(rows, command) ? null : EntryContext.reject(ErrorCode.STANDBY);
   }
 
   private static boolean isAllowed(Rows rows, Command command) {

@@ -20,7 +20,7 @@ import dev.trivet.proto.standby.StandbyResult;
 import dev.trivet.proto.standby.StandbyStatus;
 import dev.trivet.proto.standby.StandbyStatus.Phase;
 import dev.trivet.proto.standby.StandbyStep;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Change;
@@ -264,8 +264,8 @@ public final class StandbySteps {
         RestoreJobs.requireActive(rows, status.getJob()).toBuilder().setIsEnded(true).build());
     VolumeQueries.volumes(rows).forEach(volume -> RestoredVolume.resumeSchedule(context, volume));
     context.set(Counter.STANDBY, 0);
-    LostNumbers.skipObjectNumbers(context, context.get(Counter.OBJECT_VERSION));
-    LostNumbers.skipRevisions(context, promotion.getRevisionBump());
+    CounterBump.skipObjectNumbers(context, context.get(Counter.OBJECT_VERSION));
+    CounterBump.skipRevisions(context, promotion.getRevisionBump());
     // Gives every lease its full TTL.
     context.tell(new Change.Restored(context.get(Counter.REVISION)));
     status.setPromotedMillis(context.timeMillis());

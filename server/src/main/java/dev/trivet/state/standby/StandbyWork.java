@@ -10,14 +10,14 @@ import dev.trivet.proto.standby.StandbyStatus.Phase;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.state.staging.StagedRows;
 import dev.trivet.state.keys.StandbyKeys;
 import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Parts;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.objects.StandbyBucket;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.staging.StagedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Batch;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
@@ -188,7 +188,7 @@ public final class StandbyWork {
     } else {
       rows.put(table, key, value);
     }
-    boolean isSlice = SavedRows.isSlice(table, key);
+    boolean isSlice = CopyOnWriteRows.isSlice(table, key);
     if (!isSlice && table != Table.OBJECT && table != Table.OBJECT_VERSION) {
       return;
     }

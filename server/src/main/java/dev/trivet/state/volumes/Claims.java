@@ -17,14 +17,14 @@ public final class Claims {
   private Claims() {}
 
   /** Null if the claim is valid. */
-  public static @Nullable Outcome refuse(VolumeClaim claim) {
+  public static @Nullable Outcome reject(VolumeClaim claim) {
     boolean isValid =
         claim.getSerializedSize() <= MAX_BYTES
             && NAME.matcher(claim.getNamespace()).matches()
             && NAME.matcher(claim.getName()).matches();
     return isValid
         ? null
-        : EntryContext.refuse(
+        : EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT,
             "a claim needs a namespace and a name that Kubernetes allows, and has at most "
                 + MAX_BYTES

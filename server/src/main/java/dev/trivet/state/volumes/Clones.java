@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Volumes that start as a copy of a snapshot. A new clone has no file rows and reads those of its
- * origin. The {@link Sweep} then copies the rows, but not the extents, and cuts the link.
+ * origin. The {@link VolumeGarbageCollector} then copies the rows, but not the extents, and cuts
+ * the link.
  */
 final class Clones {
   /** Bounds the cost of a read while clones of clones are still copying. */
@@ -89,7 +90,7 @@ final class Clones {
       SnapshotState state = clone.getSnapshots();
       Snapshots.change(
           context, clone.getId(), changed -> changed.clearOriginVolumeId().clearOriginGeneration());
-      Sweep.savedRows(context, clone.getId());
+      VolumeGarbageCollector.savedRows(context, clone.getId());
       Snapshots.release(context, state.getOriginVolumeId(), state.getOriginGeneration());
     }
     return next;

@@ -12,9 +12,9 @@ import dev.trivet.store.Rows;
  * Processes the {@link DeferredRanges} of files in bounded steps, from feature level 3 on. No step
  * changes a file's content.
  *
- * <p>Each such file has a row in the {@link Sweep}'s table; an unfinished clone or rollback adds it
- * when it reaches the inode. The volume's mutations wait for these rows, which bounds the number of
- * ranges and gives each mutation exact byte counts to start from.
+ * <p>Each such file has a row in the {@link VolumeGarbageCollector}'s table; an unfinished clone or
+ * rollback adds it when it reaches the inode. The volume's mutations wait for these rows, which
+ * bounds the number of ranges and gives each mutation exact byte counts to start from.
  */
 final class DeferredWork {
   /** What one command may visit of a volume's slices. Part of the log's format. */
@@ -36,22 +36,22 @@ final class DeferredWork {
   /** Queues an inode that is copied from a snapshot, if it brings deferred ranges along. */
   static void inherit(EntryContext context, long volume, InodeRecord inode) {
     if (DeferredRanges.existIn(inode)) {
-      Sweep.deferred(context, volume, inode.getAttributes().getInode());
+      VolumeGarbageCollector.deferred(context, volume, inode.getAttributes().getInode());
     }
   }
 
   /** Does a step for a volume's files. Returns true if nothing is left. */
   static boolean step(EntryContext context, VolumeRecord volume, StepBudget budget) {
     VolumeWriter writer = VolumeWriter.bounded(context, volume, budget);
-    long number = Sweep.firstDeferred(context.rows(), volume.getId());
+    long number = VolumeGarbageCollector.firstDeferred(context.rows(), volume.getId());
     while (number != 0 && !budget.isSpent()) {
       InodeRecord.Builder inode = writer.find(number);
       if (inode != null && !new SliceMap(writer, inode).workOffDeferred()) {
         break;
       }
-      Sweep.removeDeferred(context, volume.getId(), number);
+      VolumeGarbageCollector.removeDeferred(context, volume.getId(), number);
       budget.spend(0);
-      number = Sweep.firstDeferred(context.rows(), volume.getId());
+      number = VolumeGarbageCollector.firstDeferred(context.rows(), volume.getId());
     }
     writer.finish();
     return number == 0;

@@ -4,8 +4,8 @@ import static dev.trivet.posix.DelegationRules.MAX_AT_ONCE;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.posix.Modes;
 import dev.trivet.posix.DelegationRules;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.OfferInodes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
@@ -102,7 +102,7 @@ final class DelegationOperations {
    */
   static Outcome reject(EntryContext context, long sessionId, TrivetException rejection) {
     if (rejection.code() != ErrorCode.INODE_DELEGATED) {
-      return Mutations.refuse(rejection);
+      return Mutations.reject(rejection);
     }
     SessionRecord session =
         Objects.requireNonNull(VolumeQueries.session(context.rows(), sessionId));
@@ -111,7 +111,7 @@ final class DelegationOperations {
     OwnershipOrBuilder owner = mounts.delegations(sessionId).recall(inode);
     mounts.save();
     if (mounts.mount(sessionId).getCanDelegate()) {
-      return Mutations.refuse(rejection);
+      return Mutations.reject(rejection);
     }
     // An older mount repeats the command. It owns nothing, so no return can queue behind that.
     StallCause cause = owner == null ? null : Delegations.stallOf(owner, inode);
@@ -120,8 +120,8 @@ final class DelegationOperations {
     }
     // It would take an internal error for an unknown outcome, and end its session.
     return cause == null || cause == StallCause.STALL_CAUSE_UNSPECIFIED
-        ? EntryContext.refuse(ErrorCode.TOO_MANY_REQUESTS, ErrorCode.INODE_DELEGATED.text())
-        : Mutations.refuse(Delegations.stalled(cause));
+        ? EntryContext.reject(ErrorCode.TOO_MANY_REQUESTS, ErrorCode.INODE_DELEGATED.text())
+        : Mutations.reject(Delegations.stalled(cause));
   }
 
   static void requireFew(int count, String what) {

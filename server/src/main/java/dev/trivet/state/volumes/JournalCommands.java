@@ -57,13 +57,13 @@ public final class JournalCommands {
     if (checkpoint.getEpoch() != 0) {
       journal = Journals.find(context.rows(), session);
       if (journal == null || journal.getEpoch() != checkpoint.getEpoch()) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT, "the session has no journal of this epoch");
       }
       if (journal.getApplied() != checkpoint.getAfter()) {
         return command.getOperationsCount() == 0
             ? with(journal, Outcome.getDefaultInstance())
-            : EntryContext.refuse(
+            : EntryContext.reject(
                 ErrorCode.PRECONDITION_FAILED,
                 "the journal is applied up to entry " + journal.getApplied());
       }
@@ -72,11 +72,11 @@ public final class JournalCommands {
       if (blocking != null) {
         // Another process has resumed the session, or the volume has got a second mount.
         Journals.pause(context, blocking);
-        return Mutations.refuse(Journals.waiting(session.getVolume()));
+        return Mutations.reject(Journals.waiting(session.getVolume()));
       }
     }
     if (checkpoint.getAfter() < 0 || checkpoint.getLast() < checkpoint.getAfter()) {
-      return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a checkpoint ends before it starts");
+      return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "a checkpoint ends before it starts");
     }
     long uploadAgeMillis =
         Journals.uploadCheckMillis(journal, context.timeMillis()) - command.getUploadBeganMillis();
@@ -164,7 +164,7 @@ public final class JournalCommands {
         .forEach(entry -> operations.addAllOperations(entry.getOperationsList()));
     MutateVolume mutation = operations.build();
     if (!journal.hasExtentTerms() && Mutations.namesExtents(mutation)) {
-      return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a journal entry names an extent");
+      return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "a journal entry names an extent");
     }
     SessionRecord session = sessionOf(context, journal);
     MountTable mounts =

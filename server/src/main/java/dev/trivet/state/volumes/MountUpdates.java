@@ -34,7 +34,7 @@ public final class MountUpdates {
         SharedCompetitors.endLapsed(context, session, command.getLockHoldersList());
       }
       if (command.hasLocks() && !SharedCompetitors.beforeLocking(context, session, command)) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.TOO_MANY_REQUESTS, "another mount has not stored its locks yet");
       }
       MountTable mounts = new MountTable(context, session.getVolumeId());

@@ -46,16 +46,16 @@ final class MutationOrder {
     }
     String previous = "mutation " + Long.toUnsignedString(command.getFollows());
     if (last == null || Long.compareUnsigned(last.getSequence(), command.getFollows()) < 0) {
-      return EntryContext.refuse(ErrorCode.TOO_MANY_REQUESTS, previous + " is not applied yet");
+      return EntryContext.reject(ErrorCode.TOO_MANY_REQUESTS, previous + " is not applied yet");
     }
     return last.getSequence() == command.getFollows() && !last.getOutcome().hasRefusal()
         ? null
-        : EntryContext.refuse(
+        : EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT, previous + " was rejected, or is not the session's last");
   }
 
   private Outcome tooLate(LastMutation last) {
-    return EntryContext.refuse(
+    return EntryContext.reject(
         ErrorCode.INVALID_ARGUMENT,
         "mutation "
             + Long.toUnsignedString(command.getSequence())

@@ -37,12 +37,12 @@ public final class Mutations {
   public static final int MAX_OPERATIONS = 256;
 
   private static final Outcome THROTTLED =
-      EntryContext.refuse(
+      EntryContext.reject(
           ErrorCode.TOO_MANY_REQUESTS, "another mount has not acknowledged earlier changes");
 
   /** The command did a step of the volume's deferred work, and can be repeated at once. */
   public static final Outcome UNFINISHED =
-      EntryContext.refuse(
+      EntryContext.reject(
           ErrorCode.TOO_MANY_REQUESTS, "a large change of the volume is still being finished");
 
   private Mutations() {}
@@ -52,7 +52,7 @@ public final class Mutations {
     try {
       session = SessionCommands.requireLive(context, command.getSessionId());
     } catch (TrivetException refusal) {
-      return refuse(refusal);
+      return reject(refusal);
     }
     if (command.getFinishInodesCount() > 0) {
       Outcome unfinished = workOffDeferred(context, session);
@@ -93,7 +93,7 @@ public final class Mutations {
   /** Does a step of the volume's {@link DeferredWork}, if it has any. Null if none is left. */
   private static @Nullable Outcome workOffDeferred(EntryContext context, SessionRecord session) {
     if (!DeferredWork.isEnabled(context.rows())
-        || Sweep.firstDeferred(context.rows(), session.getVolumeId()) == 0) {
+        || VolumeGarbageCollector.firstDeferred(context.rows(), session.getVolumeId()) == 0) {
       return null;
     }
 
@@ -106,7 +106,7 @@ public final class Mutations {
     } catch (TrivetException rejection) {
       // The volume is a clone that must be filled first.
       context.rollback();
-      return refuse(rejection);
+      return reject(rejection);
     }
   }
 
@@ -147,14 +147,14 @@ public final class Mutations {
       MutateVolume command,
       long uploadAgeMillis) {
     if (command.getOperationsCount() > MAX_OPERATIONS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a command has at most "
               + MAX_OPERATIONS
               + " operations, got "
               + command.getOperationsCount());
     }
-    Outcome tooOld = refuseOldUpload(command, uploadAgeMillis);
+    Outcome tooOld = rejectOldUpload(command, uploadAgeMillis);
     if (tooOld != null) {
       return tooOld;
     }
@@ -231,11 +231,11 @@ public final class Mutations {
     };
   }
 
-  private static @Nullable Outcome refuseOldUpload(MutateVolume command, long ageMillis) {
+  private static @Nullable Outcome rejectOldUpload(MutateVolume command, long ageMillis) {
     if (ageMillis <= ObjectCommands.MAX_UPLOAD_AGE_MILLIS || !namesExtents(command)) {
       return null;
     }
-    return EntryContext.refuse(
+    return EntryContext.reject(
         ErrorCode.UPLOAD_EXPIRED,
         "the upload took "
             + ageMillis / 1000
@@ -268,8 +268,8 @@ public final class Mutations {
     return ErrorCode.INVALID_ARGUMENT.exception("an operation says nothing");
   }
 
-  static Outcome refuse(TrivetException refusal) {
+  static Outcome reject(TrivetException refusal) {
     String message = refusal.getMessage();
-    return EntryContext.refuse(refusal.code(), message == null ? refusal.code().text() : message);
+    return EntryContext.reject(refusal.code(), message == null ? refusal.code().text() : message);
   }
 }

@@ -13,7 +13,7 @@ import dev.trivet.state.backup.RestoredIds;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Table;
 
 /**
@@ -38,10 +38,10 @@ public final class RestoredVolume {
 
   /** Throws unless a volume of this name could be created. */
   public static void requireFreeName(EntryContext context, String name) {
-    Outcome unusable = VolumeCommands.refuseName(context, name);
+    Outcome unusable = VolumeCommands.rejectName(context, name);
     if (unusable != null) {
-      Refusal refusal = unusable.getRefusal();
-      throw ErrorCode.valueOf(refusal.getCode()).exception(refusal.getMessage());
+      Refusal rejection = unusable.getRefusal();
+      throw ErrorCode.valueOf(rejection.getCode()).exception(rejection.getMessage());
     }
   }
 
@@ -52,12 +52,13 @@ public final class RestoredVolume {
       publish(RestoredIds.parse(VolumeRecord.parser(), row.getValue()));
       return true;
     }
-    if (table == Table.SWEEP && !Sweep.isWellFormed(row.getKey(), row.getValue())) {
+    if (table == Table.SWEEP
+        && !VolumeGarbageCollector.isWellFormed(row.getKey(), row.getValue())) {
       throw ErrorCode.INVALID_ARGUMENT.exception("a row of 'sweep' in the backup is malformed");
     }
     byte[] key = ByteString.copyFrom(VolumeRows.number(id)).concat(row.getKey()).toByteArray();
     ByteString value = row.getValue();
-    if (SavedRows.isSlice(table, key)) {
+    if (CopyOnWriteRows.isSlice(table, key)) {
       value = slice(value);
     } else if (table == Table.VOLUME_SNAPSHOT) {
       value =
@@ -89,10 +90,10 @@ public final class RestoredVolume {
     }
     VolumeRecord volume = saved.toBuilder().setId(id).setName(name).clearSessionId().build();
     var _ = VolumeCommands.publish(context, volume);
-    Sweep.session(context, id, FORMER_SESSION);
+    VolumeGarbageCollector.session(context, id, FORMER_SESSION);
     if (volume.hasSnapshots()) {
       // Rows that were saved only for a mounted snapshot or a clone.
-      Sweep.savedRows(context, id);
+      VolumeGarbageCollector.savedRows(context, id);
     }
     resumeSchedule(context, volume);
   }
@@ -106,6 +107,6 @@ public final class RestoredVolume {
 
   /** Schedules the stepwise removal of a volume that was never published. */
   public static void discard(EntryContext context, long id) {
-    Sweep.volume(context, id);
+    VolumeGarbageCollector.volume(context, id);
   }
 }

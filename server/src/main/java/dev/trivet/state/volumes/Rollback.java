@@ -13,9 +13,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns a volume to a snapshot in place, in steps of the {@link Sweep}. It deletes the files that
- * are newer, then restores the rows that have changed. These are ordinary writes, so later
- * snapshots keep their content. The volume cannot be mounted meanwhile.
+ * Returns a volume to a snapshot in place, in steps of the {@link VolumeGarbageCollector}. It
+ * deletes the files that are newer, then restores the rows that have changed. These are ordinary
+ * writes, so later snapshots keep their content. The volume cannot be mounted meanwhile.
  */
 final class Rollback {
   private Rollback() {}
@@ -26,7 +26,7 @@ final class Rollback {
         context,
         target.getVolumeId(),
         state -> state.setRollbackGeneration(target.getGeneration()));
-    Sweep.rollback(context, target.getVolumeId());
+    VolumeGarbageCollector.rollback(context, target.getVolumeId());
   }
 
   static void requireNone(VolumeRecord volume) {
@@ -42,7 +42,7 @@ final class Rollback {
     long id = volume.getId();
     VolumeSnapshot target =
         SnapshotTable.require(context.rows(), id, volume.getSnapshots().getRollbackGeneration());
-    if (Arrays.equals(position, Sweep.FROM_THE_START)) {
+    if (Arrays.equals(position, VolumeGarbageCollector.FROM_THE_START)) {
       return deleteNewerFiles(context, volume, target, budget) ? VolumeRows.number(id) : position;
     }
     VolumeWriter writer = new VolumeWriter(context, volume);

@@ -7,8 +7,8 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.ChunkWriter;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.Layers;
-import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.state.volumes.slices.DeferredRanges;
 import dev.trivet.store.Cursor;
@@ -181,7 +181,7 @@ public final class SavedVolumes {
     }
     try (Cursor cursor = scan(rows, Table.SWEEP, volume.getId())) {
       while (cursor.next()) {
-        byte[] value = Sweep.valueInBackup(cursor.key(), cursor.value());
+        byte[] value = VolumeGarbageCollector.valueInBackup(cursor.key(), cursor.value());
         if (value != null) {
           sweepRow(cursor.key(), value);
         }
@@ -200,7 +200,9 @@ public final class SavedVolumes {
       while (cursor.next()) {
         InodeRecord inode = inode(cursor.value());
         if (DeferredRanges.existIn(inode)) {
-          sweepRow(Sweep.deferredRow(id, inode.getAttributes().getInode()), Sweep.FROM_THE_START);
+          sweepRow(
+              VolumeGarbageCollector.deferredRow(id, inode.getAttributes().getInode()),
+              VolumeGarbageCollector.FROM_THE_START);
         }
       }
     }
@@ -216,7 +218,7 @@ public final class SavedVolumes {
 
   private void add(Table table, byte[] key, byte[] value) {
     byte[] saved = value;
-    if (SavedRows.isSlice(table, key)) {
+    if (CopyOnWriteRows.isSlice(table, key)) {
       if (table == Table.SLICE && isOnlyLeftToSweep(VolumeRows.second(key))) {
         return;
       }
@@ -231,7 +233,7 @@ public final class SavedVolumes {
 
   /** Whether these slices are of a deleted file that no snapshot has. */
   private boolean isOnlyLeftToSweep(long content) {
-    return dropsDeleted && Sweep.isPending(rows, volume.getId(), content);
+    return dropsDeleted && VolumeGarbageCollector.isPending(rows, volume.getId(), content);
   }
 
   private static byte[] withoutVolume(byte[] key) {

@@ -12,8 +12,8 @@ import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.journals.Journals;
 import dev.trivet.state.journals.JournalInvariant;
+import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
 import dev.trivet.state.volumes.sharing.MountTable;
 import dev.trivet.store.Cursor;
@@ -53,7 +53,7 @@ public final class SessionCommands {
    */
   public static Outcome openSession(
       EntryContext context, OpenSession command, String user, Predicate<VolumeRecord> mayWrite) {
-    Outcome malformed = refuseForm(command);
+    Outcome malformed = rejectForm(command);
     if (malformed != null) {
       return malformed;
     }
@@ -63,12 +63,12 @@ public final class SessionCommands {
     }
     VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getVolume());
     if (volume == null) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + command.getVolume());
     }
     SessionRecord known = VolumeQueries.session(context.rows(), command.getSessionId());
     if (known != null && known.getVolumeId() != volume.getId()) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "the session's id is in use by one of volume " + known.getVolume());
     }
@@ -94,7 +94,7 @@ public final class SessionCommands {
             .setIsShared(isShared)
             .build();
     Outcome inUse =
-        isShared ? refuseSharing(context, volume, session) : refuseInUse(context, volume, session);
+        isShared ? rejectSharing(context, volume, session) : rejectInUse(context, volume, session);
     if (inUse != null) {
       return inUse;
     }
@@ -122,11 +122,11 @@ public final class SessionCommands {
         MountTable mounts = new MountTable(context, session.getVolumeId());
         mounts.acknowledge(id, command.getAcknowledged());
         if (!(session.hasLease() ? mounts.admitLeaseRenewal(id) : mounts.admitRenewal(id))) {
-          return EntryContext.refuse(
+          return EntryContext.reject(
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first acknowledge the volume's changes");
         }
         if (!mounts.delegations(id).admitRenewal()) {
-          return EntryContext.refuse(
+          return EntryContext.reject(
               ErrorCode.TOO_MANY_REQUESTS, "the mount must first return its recalled inodes");
         }
         mounts.setCanDelegate(session, command.getCanDelegate());
@@ -139,8 +139,8 @@ public final class SessionCommands {
               context,
               MountFlushes.confirmed(session, command.getFlushed()),
               command.hasLease() ? command.getLease() : null));
-    } catch (TrivetException refusal) {
-      return Mutations.refuse(refusal);
+    } catch (TrivetException rejection) {
+      return Mutations.reject(rejection);
     }
   }
 
@@ -176,8 +176,8 @@ public final class SessionCommands {
           .rows()
           .put(Table.SESSION, VolumeRows.number(session.getSessionId()), session.toByteArray());
       return VolumeCommands.DONE;
-    } catch (TrivetException refusal) {
-      return Mutations.refuse(refusal);
+    } catch (TrivetException rejection) {
+      return Mutations.reject(rejection);
     }
   }
 
@@ -267,13 +267,13 @@ public final class SessionCommands {
    * read-only one when a writer needs the volume: read access must not be enough to keep its owner
    * out.
    */
-  static @Nullable Outcome refuseInUse(
+  static @Nullable Outcome rejectInUse(
       EntryContext context, VolumeRecord volume, boolean isWriter) {
-    return refuseInUse(
+    return rejectInUse(
         context, volume, SessionRecord.newBuilder().setIsReadOnly(!isWriter).build());
   }
 
-  private static @Nullable Outcome refuseInUse(
+  private static @Nullable Outcome rejectInUse(
       EntryContext context, VolumeRecord volume, SessionRecord competitor) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     for (SessionRecord session : sessions) {
@@ -294,11 +294,11 @@ public final class SessionCommands {
    * Null if another shared session can be added. Expired sessions are ended, and lapsed ones if it
    * needs their place.
    */
-  private static @Nullable Outcome refuseSharing(
+  private static @Nullable Outcome rejectSharing(
       EntryContext context, VolumeRecord volume, SessionRecord competitor) {
     List<SessionRecord> sessions = VolumeQueries.mounts(context.rows(), volume);
     if (sessions.isEmpty() || !sessions.getFirst().getIsShared()) {
-      return refuseInUse(context, volume, competitor);
+      return rejectInUse(context, volume, competitor);
     }
     boolean isFull = sessions.size() == MountTable.MAX_MOUNTS;
     List<SessionRecord> ending =
@@ -313,7 +313,7 @@ public final class SessionCommands {
           sessions.reversed().stream().filter(each -> outranks(competitor, each)).limit(1).toList();
     }
     if (sessions.size() - ending.size() == MountTable.MAX_MOUNTS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.VOLUME_IN_USE,
           "volume " + volume.getName() + " has " + sessions.size() + " mounts, which is the limit");
     }
@@ -331,7 +331,7 @@ public final class SessionCommands {
 
   private static Outcome inUse(EntryContext context, VolumeRecord volume, SessionRecord session) {
     if (SessionLeases.isLapsed(session)) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.VOLUME_IN_USE,
           "volume "
               + volume.getName()
@@ -340,7 +340,7 @@ public final class SessionCommands {
               + ", which does not respond; only a user with write access can replace it");
     }
     long leftMillis = session.getExpiresMillis() - context.timeMillis();
-    return EntryContext.refuse(
+    return EntryContext.reject(
         ErrorCode.VOLUME_IN_USE,
         "volume "
             + volume.getName()
@@ -371,7 +371,7 @@ public final class SessionCommands {
     Outcome waiting = null;
     for (SessionRecord session : sessions) {
       if (!end(context, session)) {
-        waiting = Mutations.refuse(Journals.waiting(session.getVolume()));
+        waiting = Mutations.reject(Journals.waiting(session.getVolume()));
       }
     }
     return waiting;
@@ -405,7 +405,7 @@ public final class SessionCommands {
     }
     // A standby does not sweep, and its sessions leave no files behind.
     if (context.get(Counter.STANDBY) == 0) {
-      Sweep.session(context, session.getVolumeId(), id);
+      VolumeGarbageCollector.session(context, session.getVolumeId(), id);
     }
     return true;
   }
@@ -427,13 +427,13 @@ public final class SessionCommands {
     context.rows().put(Table.VOLUME, VolumeRows.number(volumeId), changed.toByteArray());
   }
 
-  private static @Nullable Outcome refuseForm(OpenSession command) {
+  private static @Nullable Outcome rejectForm(OpenSession command) {
     if (command.getSessionId() == 0) {
-      return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "a session's id is not 0");
+      return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "a session's id is not 0");
     }
     long ttl = command.getTtlMillis();
     if (ttl < MIN_TTL_MILLIS || ttl > MAX_TTL_MILLIS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a session's time to live is "
               + MIN_TTL_MILLIS
@@ -443,7 +443,7 @@ public final class SessionCommands {
               + ttl);
     }
     if (command.getHolder().length() > MAX_HOLDER_CHARS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a holder's name has at most "
               + MAX_HOLDER_CHARS

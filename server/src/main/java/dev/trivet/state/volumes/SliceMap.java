@@ -7,7 +7,7 @@ import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.StepBudget;
 import dev.trivet.state.volumes.slices.DeferredRanges;
 import dev.trivet.state.volumes.slices.LiveSlices;
@@ -86,7 +86,7 @@ final class SliceMap {
   void put(Slice slice) {
     Attributes.Builder attributes = inode.getAttributesBuilder();
     if (slice.getOffset() < limit(inode)) {
-      isDeleting = attributes.getSizeBytes() <= SavedRows.ERASED_FILE_BYTES;
+      isDeleting = attributes.getSizeBytes() <= CopyOnWriteRows.ERASED_FILE_BYTES;
       cut(slice.getOffset(), end(slice));
     }
     write(slice);

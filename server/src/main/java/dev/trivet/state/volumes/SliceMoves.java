@@ -15,8 +15,8 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.ExtentReferences;
 import dev.trivet.state.objects.ObjectCommands;
 import dev.trivet.state.objects.SmallObjects;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.FileRows;
-import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.StepBudget;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
@@ -70,7 +70,7 @@ public final class SliceMoves {
         record == null
             || !DeferredWork.isEnabled(context.rows())
             || (record.getSnapshots().getRollbackGeneration() == 0
-                && Sweep.firstDeferred(context.rows(), volume) == 0);
+                && VolumeGarbageCollector.firstDeferred(context.rows(), volume) == 0);
   }
 
   /** Describes the move of a slice that has an extent or inline bytes. */
@@ -91,7 +91,7 @@ public final class SliceMoves {
     long ageMillis = context.timeMillis() - command.getUploadBeganMillis();
     if (ageMillis > ObjectCommands.MAX_UPLOAD_AGE_MILLIS
         || !ExtentReferences.mayRetain(context, moves.target)) {
-      return EntryContext.refuse(ErrorCode.UPLOAD_EXPIRED);
+      return EntryContext.reject(ErrorCode.UPLOAD_EXPIRED);
     }
     // With this temporary reference, the extent becomes garbage at once if nothing is moved.
     moves.retainTarget();
@@ -162,7 +162,7 @@ public final class SliceMoves {
   /** A saved slice is never cut or joined. */
   private void applyToSaved(SliceMove move, long targetOffset) {
     byte[] key =
-        SavedRows.sliceKey(
+        CopyOnWriteRows.sliceKey(
             VolumeRows.slice(volume, move.getContent(), move.getOffset()), move.getGeneration());
     Slice slice = VolumeRows.find(context.rows(), Table.SAVED_ROW, key, Slice.parser());
     hasFoundRow = slice != null;

@@ -3,7 +3,7 @@ package dev.trivet.state.volumes;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.index.SliceKey;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
@@ -55,8 +55,11 @@ public final class SliceScan {
     } else if (key.generation() != 0) {
       slice =
           VolumeRows.find(
-              rows, Table.SAVED_ROW, SavedRows.sliceKey(row, key.generation()), Slice.parser());
-    } else if (Sweep.isPending(rows, volume, key.content())) {
+              rows,
+              Table.SAVED_ROW,
+              CopyOnWriteRows.sliceKey(row, key.generation()),
+              Slice.parser());
+    } else if (VolumeGarbageCollector.isPending(rows, volume, key.content())) {
       return null;
     } else {
       slice = VolumeRows.find(rows, Table.SLICE, row, Slice.parser());
@@ -81,7 +84,7 @@ public final class SliceScan {
     long bytes = 0;
     try (Cursor cursor =
         isInSavedRows
-            ? rows.scan(Table.SAVED_ROW, from, SavedRows.slicesEnd(volume))
+            ? rows.scan(Table.SAVED_ROW, from, CopyOnWriteRows.slicesEnd(volume))
             : rows.scan(Table.SLICE, from, VolumeRows.number(volume + 1))) {
       for (int count = 0; cursor.next(); count++) {
         if (count == maxRows || bytes >= MAX_PAGE_BYTES) {
@@ -89,26 +92,32 @@ public final class SliceScan {
           return page;
         }
         byte[] key = cursor.key();
-        long content = VolumeRows.second(isInSavedRows ? SavedRows.rowKeyOf(key) : key);
-        if (!isInSavedRows && hasDeletedFiles && Sweep.isPending(rows, volume, content)) {
+        long content = VolumeRows.second(isInSavedRows ? CopyOnWriteRows.rowKeyOf(key) : key);
+        if (!isInSavedRows
+            && hasDeletedFiles
+            && VolumeGarbageCollector.isPending(rows, volume, content)) {
           continue;
         }
         byte[] row = cursor.value();
         bytes += row.length;
         Slice slice = VolumeRows.parse(Table.SLICE, row, Slice.parser());
         if (slice.hasExtent() || slice.hasInline()) {
-          page.add(new FileSlice(content, slice, isInSavedRows ? SavedRows.generationOf(key) : 0));
+          page.add(
+              new FileSlice(content, slice, isInSavedRows ? CopyOnWriteRows.generationOf(key) : 0));
         }
       }
     }
-    next = isInSavedRows || !hasSavedSlices(rows) ? null : SavedRows.slicesStart(volume);
+    next = isInSavedRows || !hasSavedSlices(rows) ? null : CopyOnWriteRows.slicesStart(volume);
     isInSavedRows = true;
     return page;
   }
 
   private boolean hasSavedSlices(Rows rows) {
     try (Cursor cursor =
-        rows.scan(Table.SAVED_ROW, SavedRows.slicesStart(volume), SavedRows.slicesEnd(volume))) {
+        rows.scan(
+            Table.SAVED_ROW,
+            CopyOnWriteRows.slicesStart(volume),
+            CopyOnWriteRows.slicesEnd(volume))) {
       return cursor.next();
     }
   }

@@ -7,8 +7,8 @@ import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.VolumeSnapshot;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.Layers;
-import dev.trivet.state.volumes.layers.SavedRows;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.RowHash;
@@ -89,18 +89,18 @@ public final class SnapshotAudit {
         store.scan(Table.SAVED_ROW, VolumeRows.number(volume), VolumeRows.number(volume + 1))) {
       while (cursor.next()) {
         byte[] savedKey = cursor.key();
-        Table table = SavedRows.tableOf(savedKey);
-        byte[] key = SavedRows.rowKeyOf(savedKey);
+        Table table = CopyOnWriteRows.tableOf(savedKey);
+        byte[] key = CopyOnWriteRows.rowKeyOf(savedKey);
         long after =
-            previous != null && SavedRows.isSameRow(previous, savedKey)
-                ? SavedRows.generationOf(previous)
+            previous != null && CopyOnWriteRows.isSameRow(previous, savedKey)
+                ? CopyOnWriteRows.generationOf(previous)
                 : 0;
         long weight = weigh(table, key, cursor.value()) - weigh(table, key, live.get(table, key));
         add(
             key,
             weight,
             after,
-            Math.min(SavedRows.generationOf(savedKey), lastGeneration(table, key)));
+            Math.min(CopyOnWriteRows.generationOf(savedKey), lastGeneration(table, key)));
         previous = savedKey;
       }
     }
@@ -109,7 +109,7 @@ public final class SnapshotAudit {
   /** The slices of a deleted file stay until they are swept, but later snapshots lack the file. */
   private long lastGeneration(Table table, byte[] key) {
     return table == Table.SLICE && hasDeletedFiles
-        ? Sweep.lastGenerationOf(store, volume, VolumeRows.second(key))
+        ? VolumeGarbageCollector.lastGenerationOf(store, volume, VolumeRows.second(key))
         : Long.MAX_VALUE;
   }
 

@@ -53,10 +53,10 @@ public final class SnapshotCommands {
         case ROLLBACK -> commands.rollback(command.getRollback());
         case FLUSH -> commands.flush(command.getFlush());
         case KIND_NOT_SET ->
-            EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "the snapshot command is empty");
+            EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "the snapshot command is empty");
       };
     } catch (TrivetException rejection) {
-      return Mutations.refuse(rejection);
+      return Mutations.reject(rejection);
     }
   }
 
@@ -119,7 +119,7 @@ public final class SnapshotCommands {
     if (!command.getDiscard()) {
       requireRoom(volume, replacedName);
     }
-    Outcome inUse = SessionCommands.refuseInUse(context, volume, true);
+    Outcome inUse = SessionCommands.rejectInUse(context, volume, true);
     if (inUse != null) {
       return inUse;
     }

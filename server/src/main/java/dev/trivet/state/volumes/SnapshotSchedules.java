@@ -96,10 +96,10 @@ public final class SnapshotSchedules {
   }
 
   /** Null if the schedule is valid. */
-  static @Nullable Outcome refuse(SnapshotSchedule schedule) {
+  static @Nullable Outcome reject(SnapshotSchedule schedule) {
     for (Rule rule : rulesOf(schedule)) {
       if (Integer.compareUnsigned(rule.kept(), MAX_KEPT) > 0) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT,
             "a schedule keeps at most "
                 + MAX_KEPT

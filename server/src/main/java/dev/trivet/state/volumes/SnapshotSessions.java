@@ -55,7 +55,7 @@ final class SnapshotSessions {
               .setSnapshotGeneration(snapshot.getGeneration())
               .build());
     } catch (TrivetException rejection) {
-      return Mutations.refuse(rejection);
+      return Mutations.reject(rejection);
     }
   }
 

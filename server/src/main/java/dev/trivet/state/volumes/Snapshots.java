@@ -158,7 +158,7 @@ final class Snapshots {
         id,
         state -> setNewest(state, SnapshotTable.newest(context.rows(), id, state.getGeneration())));
     if (!SpaceIndex.isComplete(context.rows())) {
-      Sweep.savedRows(context, id);
+      VolumeGarbageCollector.savedRows(context, id);
       return;
     }
     VolumeSnapshot next = SnapshotTable.after(context.rows(), id, snapshot.getGeneration());
@@ -166,7 +166,7 @@ final class Snapshots {
         next == null
             ? volume(context.rows(), id).getSnapshots().getGeneration() + 1
             : next.getGeneration();
-    Sweep.generations(context, id, snapshot.getGeneration(), end);
+    VolumeGarbageCollector.generations(context, id, snapshot.getGeneration(), end);
   }
 
   private static SnapshotState.Builder setNewest(

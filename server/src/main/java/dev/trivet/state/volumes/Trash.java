@@ -75,10 +75,10 @@ public final class Trash {
             .toList();
     List<VolumeRecord> allowed = found.stream().filter(mayWrite).toList();
     if (allowed.isEmpty()) {
-      return refuse(command.getName(), found);
+      return reject(command.getName(), found);
     }
     String name = command.getNewName().isEmpty() ? command.getName() : command.getNewName();
-    Outcome unusable = VolumeCommands.refuseName(context, name);
+    Outcome unusable = VolumeCommands.rejectName(context, name);
     if (unusable != null) {
       return unusable;
     }
@@ -96,7 +96,7 @@ public final class Trash {
   public static Outcome purge(
       EntryContext context, PurgeTrash command, Predicate<VolumeRecord> mayWrite) {
     if (command.getAll() != command.getName().isEmpty()) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT, "purge either the volumes of one name or the whole trash");
     }
     List<VolumeRecord> found =
@@ -106,7 +106,7 @@ public final class Trash {
             .toList();
     List<VolumeRecord> allowed = found.stream().filter(mayWrite).toList();
     if (allowed.isEmpty() && !command.getAll()) {
-      return refuse(command.getName(), found);
+      return reject(command.getName(), found);
     }
     allowed.forEach(volume -> destroy(context, volume));
     return Outcome.newBuilder().setPurged(summary(allowed)).build();
@@ -126,10 +126,10 @@ public final class Trash {
    * Null if {@link #add} can take the volume. A full trash makes room only at the expense of the
    * same owner, so that no user can push out another's volumes.
    */
-  static @Nullable Outcome refuseIfFull(EntryContext context, VolumeRecord volume) {
+  static @Nullable Outcome rejectIfFull(EntryContext context, VolumeRecord volume) {
     return !isFull(context) || oldestOfOwner(context, volume) != null
         ? null
-        : EntryContext.refuse(
+        : EntryContext.reject(
             ErrorCode.NOT_PERMITTED,
             "the trash is full with "
                 + MAX_VOLUMES
@@ -176,10 +176,10 @@ public final class Trash {
     DueTable.remove(context, DueTable.Kind.TRASHED_VOLUME, volume.getId(), volume.getPurgeMillis());
   }
 
-  private static Outcome refuse(String name, List<VolumeRecord> ofOthers) {
+  private static Outcome reject(String name, List<VolumeRecord> ofOthers) {
     return ofOthers.isEmpty()
-        ? EntryContext.refuse(ErrorCode.VOLUME_NOT_FOUND, "no such volume in the trash: " + name)
-        : EntryContext.refuse(
+        ? EntryContext.reject(ErrorCode.VOLUME_NOT_FOUND, "no such volume in the trash: " + name)
+        : EntryContext.reject(
             ErrorCode.PERMISSION_DENIED,
             "permission denied: the removed volume " + name + " belongs to another user");
   }

@@ -65,12 +65,12 @@ public final class VolumeCommands {
     if (command.getSharing() == Sharing.UNRECOGNIZED) {
       return unknownSharing(command.getSharingValue());
     }
-    Outcome unusable = refuseName(context, command.getName());
+    Outcome unusable = rejectName(context, command.getName());
     if (unusable == null) {
-      unusable = SnapshotSchedules.refuse(command.getSnapshotSchedule());
+      unusable = SnapshotSchedules.reject(command.getSnapshotSchedule());
     }
     if (unusable == null && command.hasClaim()) {
-      unusable = Claims.refuse(command.getClaim());
+      unusable = Claims.reject(command.getClaim());
     }
     if (unusable != null) {
       return unusable;
@@ -97,7 +97,7 @@ public final class VolumeCommands {
     try {
       return withContent(context, command, volume.toBuilder());
     } catch (TrivetException rejection) {
-      return Mutations.refuse(rejection);
+      return Mutations.reject(rejection);
     }
   }
 
@@ -117,7 +117,7 @@ public final class VolumeCommands {
     }
     long id = context.next(Counter.VOLUME_ID);
     if (isClone) {
-      Sweep.fillClone(context, id);
+      VolumeGarbageCollector.fillClone(context, id);
     } else {
       byte[] rootKey = VolumeRows.pair(id, InodeRules.ROOT);
       context.rows().put(Table.INODE, rootKey, root(context, command.getRoot()).toByteArray());
@@ -144,7 +144,7 @@ public final class VolumeCommands {
   }
 
   private static Outcome sharedWithSpares(String name) {
-    return EntryContext.refuse(
+    return EntryContext.reject(
         ErrorCode.INVALID_ARGUMENT,
         "volume "
             + name
@@ -152,17 +152,17 @@ public final class VolumeCommands {
   }
 
   private static Outcome unknownSharing(int value) {
-    return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "unknown sharing mode " + value);
+    return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "unknown sharing mode " + value);
   }
 
   private static Outcome unknownDurability(int value) {
-    return EntryContext.refuse(ErrorCode.INVALID_ARGUMENT, "unknown durability " + value);
+    return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "unknown durability " + value);
   }
 
   /** Null if another volume can be added under this name. */
-  static @Nullable Outcome refuseName(EntryContext context, String name) {
+  static @Nullable Outcome rejectName(EntryContext context, String name) {
     if (!isVolumeName(name)) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a volume's name has 1 to 255 letters, digits, '_', '.' and '-' and begins with a letter"
               + " or digit, got '"
@@ -170,20 +170,20 @@ public final class VolumeCommands {
               + "'");
     }
     if (VolumeQueries.volume(context.rows(), name) != null) {
-      return EntryContext.refuse(ErrorCode.VOLUME_EXISTS, "volume " + name + " exists");
+      return EntryContext.reject(ErrorCode.VOLUME_EXISTS, "volume " + name + " exists");
     }
     if (RestoreJobs.isReserved(context.rows(), Section.Kind.VOLUME, name)) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.RESTORING, "a backup is being restored to volume " + name);
     }
     long count = context.get(Counter.VOLUME_COUNT);
     return count < MAX_VOLUMES
         ? null
-        : EntryContext.refuse(
+        : EntryContext.reject(
             ErrorCode.NOT_PERMITTED, "there are " + count + " volumes, which is the most");
   }
 
-  /** Writes a volume under a name that {@link #refuseName} accepted. The outcome is the volume. */
+  /** Writes a volume under a name that {@link #rejectName} accepted. The outcome is the volume. */
   static Outcome publish(EntryContext context, VolumeRecord volume) {
     context.next(Counter.VOLUME_COUNT);
     context
@@ -204,9 +204,9 @@ public final class VolumeCommands {
     if (volume == null) {
       return notFound(command.getName());
     }
-    Outcome invalid = SnapshotSchedules.refuse(command.getSnapshotSchedule());
+    Outcome invalid = SnapshotSchedules.reject(command.getSnapshotSchedule());
     if (invalid == null && command.hasClaim()) {
-      invalid = Claims.refuse(command.getClaim());
+      invalid = Claims.reject(command.getClaim());
     }
     if (invalid != null) {
       return invalid;
@@ -216,7 +216,7 @@ public final class VolumeCommands {
       long quota = command.getQuotaBytes();
       long used = FileLimits.countedBytes(volume.getUsedBytes(), volume.getInodeCount());
       if (quota != 0 && Long.compareUnsigned(quota, used) < 0) {
-        return EntryContext.refuse(
+        return EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT,
             "volume "
                 + volume.getName()
@@ -262,7 +262,7 @@ public final class VolumeCommands {
       changed.setClaim(command.getClaim());
     }
     if (command.getStackOptions().getSerializedSize() > MAX_STACK_OPTIONS_BYTES) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a volume's options have at most " + MAX_STACK_OPTIONS_BYTES + " bytes");
     }
@@ -305,13 +305,13 @@ public final class VolumeCommands {
       return notFound(command.getName());
     }
     if (command.getId() != 0 && command.getId() != volume.getId()) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.VOLUME_NOT_FOUND, "another volume has taken the name " + command.getName());
     }
     boolean isTrashed = !command.getPurge() && Trash.isEnabled(context);
-    Outcome rejected = isTrashed ? Trash.refuseIfFull(context, volume) : null;
+    Outcome rejected = isTrashed ? Trash.rejectIfFull(context, volume) : null;
     if (rejected == null) {
-      rejected = SessionCommands.refuseInUse(context, volume, true);
+      rejected = SessionCommands.rejectInUse(context, volume, true);
     }
     if (rejected != null) {
       return rejected;
@@ -326,15 +326,16 @@ public final class VolumeCommands {
   }
 
   /**
-   * Deletes the row of a volume that has no name; {@link Sweep} removes its files in steps. If a
-   * clone or a session still reads one of its snapshots, this is repeated when the last is done.
+   * Deletes the row of a volume that has no name; {@link VolumeGarbageCollector} removes its files
+   * in steps. If a clone or a session still reads one of its snapshots, this is repeated when the
+   * last is done.
    */
   static void destroy(EntryContext context, long id) {
     if (!Snapshots.retire(context, id)) {
       return;
     }
     context.rows().delete(Table.VOLUME, VolumeRows.number(id));
-    Sweep.volume(context, id);
+    VolumeGarbageCollector.volume(context, id);
   }
 
   /** The outcome is the volume. */
@@ -348,7 +349,7 @@ public final class VolumeCommands {
   }
 
   private static Outcome notFound(String name) {
-    return EntryContext.refuse(ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + name);
+    return EntryContext.reject(ErrorCode.VOLUME_NOT_FOUND, "no such volume: " + name);
   }
 
   private static void requireValid(RootDirectory root, boolean isClone) {

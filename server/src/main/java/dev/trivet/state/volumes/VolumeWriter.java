@@ -282,7 +282,8 @@ final class VolumeWriter implements NameRules.Tree {
     if (stored == 0) {
       return;
     }
-    Sweep.content(context, id(), contentOf(inode), volume.getSnapshots().getGeneration());
+    VolumeGarbageCollector.content(
+        context, id(), contentOf(inode), volume.getSnapshots().getGeneration());
     inode.getAttributesBuilder().setStoredBytes(0);
     volume.setUsedBytes(volume.getUsedBytes() - stored);
     countChange(stored);
@@ -456,7 +457,7 @@ final class VolumeWriter implements NameRules.Tree {
         (number, inode) -> {
           rows.put(Table.INODE, VolumeRows.pair(id(), number), inode.build().toByteArray());
           if (DeferredRanges.existIn(inode)) {
-            Sweep.deferred(context, id(), number);
+            VolumeGarbageCollector.deferred(context, id(), number);
           }
         });
     byte[] row = volume.build().toByteArray();

@@ -4,9 +4,9 @@
  * <p>Start reading at {@code Mutations}, which checks the session and applies one command's
  * operations atomically through a {@code VolumeWriter}. The operations are in {@code
  * NameOperations}, {@code FileOperations} and so on. {@code VolumeCommands} creates and deletes
- * volumes, {@code SessionCommands} attaches mounts, {@code Sweep} deletes large files and volumes
- * in steps, and {@code VolumeQueries} serves reads. An operation on very many slices leaves {@code
- * DeferredWork}, which readers skip with the package {@code slices}.
+ * volumes, {@code SessionCommands} attaches mounts, {@code VolumeGarbageCollector} deletes large
+ * files and volumes in steps, and {@code VolumeQueries} serves reads. An operation on very many
+ * slices leaves {@code DeferredWork}, which readers skip with the package {@code slices}.
  *
  * <p>{@code Snapshots}, {@code Clones} and {@code Rollback} build on the package {@code layers},
  * which shares rows. Files are therefore read through a {@code VolumeView}.

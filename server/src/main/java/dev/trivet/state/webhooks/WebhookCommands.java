@@ -44,11 +44,11 @@ public final class WebhookCommands {
   private static Outcome set(
       EntryContext context, WebhookCommand command, @Nullable WebhookRecord old) {
     if (old == null && WebhookRows.active(context.rows()).size() >= MAX_WEBHOOKS) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT, "a cluster has at most " + MAX_WEBHOOKS + " webhooks");
     }
     if (old != null && isForEvents(old.getConfig()) != isForEvents(command.getSet())) {
-      return EntryContext.refuse(
+      return EntryContext.reject(
           ErrorCode.INVALID_ARGUMENT,
           "a webhook's type cannot change to or from events; remove it first, or use another name");
     }

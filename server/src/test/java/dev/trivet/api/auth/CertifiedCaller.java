@@ -2,8 +2,8 @@ package dev.trivet.api.auth;
 
 import dev.trivet.api.QuietLog;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.log.Asker;
 import dev.trivet.proto.log.AuthResult;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
@@ -29,12 +29,12 @@ public final class CertifiedCaller {
 
   private static final class NoTokens implements Tokens {
     @Override
-    public AuthResult give(RightPassword password) {
+    public AuthResult give(VerifiedLogin password) {
       throw ErrorCode.AUTH_NOT_ENABLED.exception();
     }
 
     @Override
-    public @Nullable Asker asker(String token, Rows rows, AccessRules rules) {
+    public @Nullable Principal principal(String token, Rows rows, AccessRules rules) {
       return null;
     }
 

@@ -80,7 +80,7 @@ final class LateClockTest {
       assertThat(
               authentication
                   .guard()
-                  .requireAsker(new CallerCredential.Token(token), view, state.access())
+                  .requirePrincipal(new CallerCredential.Token(token), view, state.access())
                   .getUser())
           .isEqualTo("root");
     }
@@ -88,7 +88,7 @@ final class LateClockTest {
 
   private void use(SimpleTokens tokens) {
     try (ReadView view = store.view()) {
-      assertThat(tokens.asker(OnlyRoot.TOKEN, view, state.access())).isNotNull();
+      assertThat(tokens.principal(OnlyRoot.TOKEN, view, state.access())).isNotNull();
     }
   }
 

@@ -3,7 +3,7 @@ package dev.trivet.api.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.ClusterGrpc;
 import dev.trivet.proto.etcd.ElectionGrpc;
@@ -56,7 +56,7 @@ final class GatewayPathsTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(
+          new PortServices(
               SERVICES,
               NAMING,
               JsonGateway.handlers(),

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.Inbox;
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.DeleteRangeResponse;
@@ -63,7 +63,7 @@ final class JsonCallTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(
+          new PortServices(
               services,
               guards,
               JsonGateway.handlers(),

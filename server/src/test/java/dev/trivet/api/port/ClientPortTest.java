@@ -61,7 +61,7 @@ final class ClientPortTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(
+          new PortServices(
               List.of(new HealthStatusManager().getHealthService()),
               List.of(),
               Map.of(

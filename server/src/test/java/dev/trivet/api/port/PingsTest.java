@@ -74,7 +74,7 @@ final class PingsTest {
   @Test
   void anIdleClientIsPinged() throws Exception {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    Served nothing = new Served(List.of(), List.of(), Map.of(), Map.of());
+    PortServices nothing = new PortServices(List.of(), List.of(), Map.of(), Map.of());
     try (ClientPort hasty = new ClientPort(address, nothing, Duration.ofMillis(50))) {
       hasty.start();
       try (Connection connection = new Connection(hasty.port())) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.trivet.Ports;
 import dev.trivet.api.TestUsers;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.common.StorageRoles;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.node.NodeTls;
@@ -150,7 +150,7 @@ final class S3Node implements AutoCloseable {
     return channel;
   }
 
-  Served served() {
+  PortServices served() {
     return cluster.served("n1");
   }
 

@@ -3,7 +3,7 @@ package dev.trivet.replicate.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.replicate.server.Storages;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ final class MembersFileTest {
       throws Exception {
     try (RaftStorage opened = Storages.open(folder.resolve("group"))) {
       RaftStorageImpl storage = (RaftStorageImpl) opened;
-      MembersFile file = new MembersFile(opened, Folders::sync);
+      MembersFile file = new MembersFile(opened, Directories::sync);
       CyclicBarrier start = new CyclicBarrier(2);
       for (int round = 1; round <= ROUNDS; round++) {
         LogEntryProto applied = change(10L * round, 9);
@@ -55,7 +55,7 @@ final class MembersFileTest {
       throws Exception {
     try (RaftStorage opened = Storages.open(folder.resolve("group"))) {
       RaftStorageImpl storage = (RaftStorageImpl) opened;
-      MembersFile file = new MembersFile(opened, Folders::sync);
+      MembersFile file = new MembersFile(opened, Directories::sync);
       opened.getMetadataFile().persist(RaftStorageMetadata.valueOf(8, RaftPeerId.valueOf("n1")));
       LogEntryProto neverCommitted = change(20, 4);
       storage.writeRaftConfiguration(neverCommitted);
@@ -74,9 +74,10 @@ final class MembersFileTest {
     try (RaftStorage opened = Storages.open(folder.resolve("group"))) {
       RaftStorageImpl storage = (RaftStorageImpl) opened;
       LogEntryProto three = change(100, 3).toBuilder().setTerm(2).build();
-      var _ = new MembersFile(opened, Folders::sync).settle(2, 100, three.getConfigurationEntry());
+      var _ =
+          new MembersFile(opened, Directories::sync).settle(2, 100, three.getConfigurationEntry());
 
-      MembersFile afterStart = new MembersFile(opened, Folders::sync);
+      MembersFile afterStart = new MembersFile(opened, Directories::sync);
       LogEntryProto alone = change(1, 1).toBuilder().setTerm(1).build();
       storage.writeRaftConfiguration(alone);
 

@@ -9,7 +9,7 @@ import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.replicate.ReplicaTimings;
 import dev.trivet.replicate.server.Cluster;
 import dev.trivet.replicate.server.Node;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -90,7 +90,7 @@ final class OpenSegmentTest {
   @Test
   void noEntryCountsAsWrittenInADirectoryThatWasRemoved() throws IOException {
     Path current = Files.createDirectory(folder.resolve("current"));
-    LogDirectory log = new LogDirectory(current, Folders::sync);
+    LogDirectory log = new LogDirectory(current, Directories::sync);
     try (FileChannel segment = open("current/segment")) {
       log.beforeSegmentSync(segment);
 

@@ -42,7 +42,7 @@ final class BrokenApplyTest {
       assertThat(first).isCompletedExceptionally();
       assertThat(second).isNotDone();
       // Ratis's own end waits for it.
-      state.letGo();
+      state.completePending();
       assertThat(second).isCompleted();
       assertThat(fatal).hasSize(1);
       assertThat(store.applied().index()).isNegative();

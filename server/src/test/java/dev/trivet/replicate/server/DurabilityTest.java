@@ -272,7 +272,7 @@ final class DurabilityTest {
     RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
     assertThat(guarded.appendEntriesAsync(entry())).isNotDone();
 
-    entries.beginAnew();
+    entries.restart();
 
     assertThat(guarded.appendEntriesAsync(entry())).isCompleted();
   }

@@ -45,7 +45,7 @@ final class HalfEntryTest {
 
       cluster.awaitApplied(applied);
       assertThat(back.store.stateHash()).isEqualTo(hash);
-      assertThat(back.store.isWhole()).isTrue();
+      assertThat(back.store.isConsistent()).isTrue();
       assertThat(back.fatal).isEmpty();
     }
   }

@@ -14,7 +14,7 @@ import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.ReplicaTimings;
 import dev.trivet.replicate.ratis.RaftSettings;
 import dev.trivet.replicate.ratis.TornTail;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
@@ -140,7 +140,7 @@ final class SnapshotTest {
       }
       cluster.awaitApplied(last);
       cluster.stop(away);
-      Folders.deleteTree(checkpoints(cluster.folderOf(away.self)));
+      Directories.deleteTree(checkpoints(cluster.folderOf(away.self)));
       assertThat(closedSegments(cluster.folderOf(away.self))).isGreaterThan(10);
 
       Node back = cluster.start(away.self);

@@ -38,7 +38,7 @@ final class BlobAct implements Act {
     PutBlobHeader header = PutBlobHeader.newBuilder().setBucket(BUCKET).setKey(KEY).build();
     long start = System.nanoTime();
     try (TrivetClient client = TrivetClient.connect(List.of(first.endpoint()))) {
-      Steadily.run(() -> client.blobs().ensureBucket(BUCKET));
+      Retrying.run(() -> client.blobs().ensureBucket(BUCKET));
       digest = client.blobs().put(header, () -> new SeededBytes(SEED, SIZE_BYTES)).getSha256();
     }
     long stored = System.nanoTime();

@@ -35,13 +35,13 @@ final class Demo implements AutoCloseable {
   private static final long POLL_MILLIS = 50;
 
   private final LocalCluster cluster;
-  private final KeptCluster kept;
+  private final DemoPidFile kept;
   private final Narrator narrator;
   private final TrivetClient client;
   private final List<Act> acts;
   private final List<Act> begun = new ArrayList<>();
 
-  Demo(LocalCluster cluster, KeptCluster kept, Narrator narrator) {
+  Demo(LocalCluster cluster, DemoPidFile kept, Narrator narrator) {
     this.cluster = cluster;
     this.kept = kept;
     this.narrator = narrator;
@@ -120,7 +120,7 @@ final class Demo implements AutoCloseable {
 
   private void start(NodeProcess node) throws IOException {
     cluster.start(node);
-    kept.remember(KeptCluster.Role.NODE, node.pid());
+    kept.remember(DemoPidFile.Role.NODE, node.pid());
     // For users who want to kill a node themselves, as the quickstart does.
     Files.writeString(kept.folder().resolve(node.name() + ".pid"), node.pid() + "\n");
   }

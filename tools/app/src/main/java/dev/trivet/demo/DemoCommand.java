@@ -43,7 +43,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Narrator narrator = new Narrator(command.commandLine().getOut());
-    KeptCluster kept = new KeptCluster(folder.toAbsolutePath().normalize());
+    DemoPidFile kept = new DemoPidFile(folder.toAbsolutePath().normalize());
     if (cleans) {
       int ended = kept.end();
       kept.delete();
@@ -83,7 +83,7 @@ public final class DemoCommand implements Callable<Integer> {
   }
 
   /** When the demo is interrupted from the keyboard. */
-  private static void endQuietly(KeptCluster kept) {
+  private static void endQuietly(DemoPidFile kept) {
     try {
       kept.end();
     } catch (IOException e) {

@@ -26,7 +26,7 @@ final class VolumeAct implements Act {
   private static final int FILE_BYTES = 100_000;
 
   private final LocalCluster cluster;
-  private final KeptCluster kept;
+  private final DemoPidFile kept;
   private final Narrator narrator;
   private final Path directory;
   private final Path log;
@@ -34,7 +34,7 @@ final class VolumeAct implements Act {
   /** Null until the volume is mounted. */
   private @Nullable MountProcess mount;
 
-  VolumeAct(LocalCluster cluster, KeptCluster kept, Narrator narrator) {
+  VolumeAct(LocalCluster cluster, DemoPidFile kept, Narrator narrator) {
     this.cluster = cluster;
     this.kept = kept;
     this.narrator = narrator;
@@ -50,7 +50,7 @@ final class VolumeAct implements Act {
       return;
     }
     try (TrivetClient client = TrivetClient.connect(List.of(cluster.endpoints().getLast()))) {
-      Steadily.run(
+      Retrying.run(
           () -> {
             var _ = client.volumes().create(VOLUME, 0, true);
           });
@@ -93,7 +93,7 @@ final class VolumeAct implements Act {
 
   private void mount() throws IOException, InterruptedException {
     MountProcess started = MountProcess.start(cluster, VOLUME, directory, log);
-    kept.remember(KeptCluster.Role.MOUNT, started.pid());
+    kept.remember(DemoPidFile.Role.MOUNT, started.pid());
     mount = started;
     started.awaitMounted();
   }

@@ -1,6 +1,8 @@
 package dev.trivet.launch;
 
 import dev.trivet.cli.Cli;
+import dev.trivet.installer.pki.CertificateAuthority;
+import dev.trivet.installer.pki.CertificateAuthority.Issued;
 import dev.trivet.jvm.NativeCrypto;
 import dev.trivet.local.FreePorts;
 import dev.trivet.logs.LogProvider;
@@ -11,9 +13,7 @@ import dev.trivet.node.bootstrap.InitialMember;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsFiles;
-import dev.trivet.store.Folders;
-import dev.trivet.installer.pki.CertificateAuthority;
-import dev.trivet.installer.pki.CertificateAuthority.Issued;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -40,10 +40,10 @@ public final class AotTrainingRun {
   private static final String TLS_NODE = "tls";
 
   private final List<InitialMember> founders = new ArrayList<>();
-  private final Path folder;
+  private final Path directory;
 
-  private AotTrainingRun(Path folder) {
-    this.folder = folder;
+  private AotTrainingRun(Path directory) {
+    this.directory = directory;
     for (String name : List.of("n1", "n2", "n3")) {
       founders.add(member(name));
     }
@@ -91,7 +91,7 @@ public final class AotTrainingRun {
       nodes.removeLast().close();
       nodes.add(start(founders.getLast()));
       InitialMember single = member(TLS_NODE);
-      Path authority = Files.createDirectories(folder.resolve(TLS_NODE)).resolve("ca.pem");
+      Path authority = Files.createDirectories(directory.resolve(TLS_NODE)).resolve("ca.pem");
       nodes.add(startWithTls(single, authority));
       trainCommands(
           List.of(
@@ -116,9 +116,9 @@ public final class AotTrainingRun {
         node.close();
       }
       for (InitialMember initialMember : founders) {
-        Folders.deleteTree(folder.resolve(initialMember.name()));
+        Directories.deleteTree(directory.resolve(initialMember.name()));
       }
-      Folders.deleteTree(folder.resolve(TLS_NODE));
+      Directories.deleteTree(directory.resolve(TLS_NODE));
     }
   }
 
@@ -173,7 +173,7 @@ public final class AotTrainingRun {
   }
 
   private Node start(InitialMember member) throws IOException, InterruptedException {
-    return start(options(member, folder.resolve(member.name()), founders));
+    return start(options(member, directory.resolve(member.name()), founders));
   }
 
   private static Node start(NodeOptions options) throws IOException, InterruptedException {

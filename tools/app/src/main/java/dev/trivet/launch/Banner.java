@@ -8,7 +8,7 @@ import java.io.PrintStream;
 /** The startup message for users: the node's addresses, and what to do next. */
 final class Banner {
   /** An election takes less than this. Without a majority it never completes. */
-  private static final long PATIENCE_MILLIS = 5_000;
+  private static final long TIMEOUT_MILLIS = 5_000;
 
   private static final long LOOK_MILLIS = 50;
 
@@ -20,7 +20,7 @@ final class Banner {
         .name("banner")
         .start(
             () -> {
-              long end = System.nanoTime() + PATIENCE_MILLIS * 1_000_000;
+              long end = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
               String role = node.role();
               while (role.isEmpty() && System.nanoTime() < end) {
                 try {

@@ -1,16 +1,16 @@
 package dev.trivet.launch;
 
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.node.KeyRetention;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.time.Duration;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
 /** etcd's options for the automatic compaction of the key history. */
-final class CompactionOptions implements OfOneCommand {
+final class CompactionOptions implements CommandScoped {
   @Option(
       names = "--auto-compaction-mode",
       paramLabel = "MODE",

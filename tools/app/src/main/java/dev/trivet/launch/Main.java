@@ -61,7 +61,12 @@ public final class Main {
 
   static CommandLine commandLineFor(String... arguments) {
     String name = Cli.commandName(arguments);
-    Object named = switch (name) { case "swarm" -> new SwarmCommand(); case "bench" -> new BenchCommand(); default -> Cli.standaloneCommand(name); };
+    Object named =
+        switch (name) {
+          case "swarm" -> new SwarmCommand();
+          case "bench" -> new BenchCommand();
+          default -> Cli.standaloneCommand(name);
+        };
     CommandLine commands =
         named == null
             ? Cli.commandLineFor(ownCommands(), arguments)

@@ -1,17 +1,17 @@
 package dev.trivet.launch;
 
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.node.NodeTls;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsFiles;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Where the certificates of a node's ports are. The files are read again when they change. */
-final class TlsOptions implements OfOneCommand {
+final class TlsOptions implements CommandScoped {
   @Option(
       names = "--cert",
       paramLabel = "FILE",

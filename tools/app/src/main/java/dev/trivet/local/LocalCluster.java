@@ -34,11 +34,11 @@ public final class LocalCluster implements AutoCloseable {
    *
    * @param moreFlags JVM flags for the nodes, added after the defaults
    */
-  public static LocalCluster at(Path folder, int size, List<String> moreFlags) {
+  public static LocalCluster at(Path directory, int size, List<String> moreFlags) {
     List<NodeProcess> nodes = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
       NodeProcess.Addresses addresses = NodeProcess.Addresses.free();
-      nodes.add(new NodeProcess("n" + i, folder.resolve("n" + i), addresses, List.of()));
+      nodes.add(new NodeProcess("n" + i, directory.resolve("n" + i), addresses, List.of()));
     }
     return new LocalCluster(nodes, java(moreFlags));
   }
@@ -49,7 +49,7 @@ public final class LocalCluster implements AutoCloseable {
    *
    * @param moreFlags JVM flags for the nodes, added after the defaults
    */
-  public static LocalCluster onHosts(Path folder, int size, List<String> moreFlags) {
+  public static LocalCluster onHosts(Path directory, int size, List<String> moreFlags) {
     List<NodeProcess> nodes = new ArrayList<>();
     for (int i = 1; i <= size; i++) {
       String host = "10.99.0." + i;
@@ -57,7 +57,7 @@ public final class LocalCluster implements AutoCloseable {
           new NodeProcess.Addresses(host + ":2380", host + ":2381", host + ":2379");
       List<String> prefix =
           List.of("ip", "netns", "exec", "n" + i, "env", "TRIVET_SERVE_INSECURE=true");
-      nodes.add(new NodeProcess("n" + i, folder.resolve("n" + i), addresses, prefix));
+      nodes.add(new NodeProcess("n" + i, directory.resolve("n" + i), addresses, prefix));
     }
     return new LocalCluster(nodes, java(moreFlags));
   }

@@ -182,12 +182,14 @@ public final class NodeProcess {
   /** Why the node at an address is not ready or does not respond; empty if it is ready. */
   public static String notReady(String endpoint) {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      HttpRequest question =
+      HttpRequest request =
           HttpRequest.newBuilder(URI.create("http://" + endpoint + "/readyz"))
               .timeout(Duration.ofSeconds(2))
               .build();
-      HttpResponse<String> answer = http.send(question, HttpResponse.BodyHandlers.ofString());
-      return answer.statusCode() == 200 ? "" : answer.statusCode() + " " + answer.body().strip();
+      HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      return response.statusCode() == 200
+          ? ""
+          : response.statusCode() + " " + response.body().strip();
     } catch (IOException e) {
       return e.toString();
     } catch (InterruptedException _) {

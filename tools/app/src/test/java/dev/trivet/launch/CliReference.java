@@ -1,8 +1,8 @@
 package dev.trivet.launch;
 
+import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandGroup;
 import dev.trivet.cli.output.OptionNames;
-import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Workers;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.backup.BackupResult;

@@ -1,7 +1,7 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Workers;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.common.LostRanges;
 import dev.trivet.proto.backup.ExtentRanges;

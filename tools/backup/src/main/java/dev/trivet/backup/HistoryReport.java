@@ -1,9 +1,9 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.transfer.BackupCalls;
-import dev.trivet.backup.transfer.RepositorySite;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.backup.transfer.BackupCalls;
+import dev.trivet.backup.transfer.RepositorySite;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;

@@ -1,8 +1,8 @@
 package dev.trivet.backup;
 
 import com.google.common.collect.Iterables;
-import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.repository.Sections;
+import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;

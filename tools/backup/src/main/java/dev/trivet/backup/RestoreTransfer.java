@@ -5,9 +5,9 @@ import com.google.common.collect.Iterables;
 import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.SavedIndex;
 import dev.trivet.backup.format.SavedSection;
-import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.errors.ErrorCode;
@@ -200,13 +200,13 @@ public final class RestoreTransfer {
             .setName(target.name())
             .setSourceName(target.sourceName())
             .setHead(index.head());
-    RetryPolicy patience = new RetryPolicy(BEGIN_LIMIT, false);
+    RetryPolicy timeout = new RetryPolicy(BEGIN_LIMIT, false);
     while (true) {
       RestoreJob job = calls.restore(RestoreStep.newBuilder().setBegin(plan));
       if (job.getId() != 0) {
         return job;
       }
-      patience.pauseOrThrow(
+      timeout.pauseOrThrow(
           ErrorCode.TOO_MANY_REQUESTS.exception("an earlier restore is still being removed"));
     }
   }

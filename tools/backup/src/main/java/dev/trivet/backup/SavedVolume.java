@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.transfer.ChunkReader;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.common.ByteRanges;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;

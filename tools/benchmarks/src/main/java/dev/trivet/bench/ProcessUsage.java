@@ -24,10 +24,10 @@ public record ProcessUsage(long cpuMicros, long residentBytes) {
     long cpu = 0;
     long resident = 0;
     for (long pid : pids) {
-      Path folder = Path.of("/proc", Long.toString(pid));
+      Path directory = Path.of("/proc", Long.toString(pid));
       try {
-        cpu += cpuMicros(Files.readString(folder.resolve("stat")));
-        resident += residentBytes(Files.readAllLines(folder.resolve("status")));
+        cpu += cpuMicros(Files.readString(directory.resolve("stat")));
+        resident += residentBytes(Files.readAllLines(directory.resolve("status")));
       } catch (IOException e) {
         throw ErrorCode.INVALID_ARGUMENT.exception("cannot read process " + pid, e);
       }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class WatchBenchTest {
   @Test
   void aPutThatFailsEndsNeitherTheLoadNorIsItMissed() throws Exception {
-    ToldWatches watches = new ToldWatches(0);
+    ScriptedWatches watches = new ScriptedWatches(0);
     AtomicInteger puts = new AtomicInteger();
 
     try (SmallNode node = SmallNode.with(watches)) {
@@ -36,7 +36,7 @@ final class WatchBenchTest {
 
   @Test
   void aWatcherThatReceivesNothingIsAnError() throws Exception {
-    ToldWatches watches = new ToldWatches(1);
+    ScriptedWatches watches = new ScriptedWatches(1);
 
     try (SmallNode node = SmallNode.with(watches)) {
       node.tells(watches::tell);

@@ -1,9 +1,9 @@
 package dev.trivet.cli;
 
 import com.google.common.base.Strings;
+import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandGroup;
 import dev.trivet.cli.output.OptionNames;
-import dev.trivet.cli.options.Connection;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

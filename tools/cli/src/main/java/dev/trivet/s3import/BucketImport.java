@@ -1,13 +1,13 @@
 package dev.trivet.s3import;
 
-import dev.trivet.transfer.ObjectListing;
-import dev.trivet.transfer.Workers;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectLock;
 import dev.trivet.proto.blobs.Versioning;
+import dev.trivet.transfer.ObjectListing;
+import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;

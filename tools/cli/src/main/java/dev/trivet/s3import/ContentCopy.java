@@ -2,9 +2,6 @@ package dev.trivet.s3import;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.trivet.transfer.FileUpload;
-import dev.trivet.transfer.Hashes;
-import dev.trivet.transfer.ResumableUpload;
 import dev.trivet.client.BlobSource;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
@@ -14,6 +11,9 @@ import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.TransferStep;
+import dev.trivet.transfer.FileUpload;
+import dev.trivet.transfer.Hashes;
+import dev.trivet.transfer.ResumableUpload;
 import java.io.IOException;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
@@ -71,7 +71,8 @@ final class ContentCopy {
     List<Long> parts =
         isOriginal
             ? originalParts
-            : UsualParts.of(sizeBytes, SourceObject.partCount(object.version()), MAX_PUT_BYTES);
+            : PartSizeGuesses.of(
+                sizeBytes, SourceObject.partCount(object.version()), MAX_PUT_BYTES);
     Manifest stored;
     if (parts.isEmpty() && sizeBytes <= MAX_PUT_BYTES) {
       step.getPutBuilder().setBucket(bucket).setKey(key).setAttributes(attributes);
@@ -141,7 +142,7 @@ final class ContentCopy {
             request,
             text.printToString(step.getSource()) + text.printToString(request) + sizes);
     List<Part> parts = new ArrayList<>();
-    WholeMd5 whole = new WholeMd5(mayHaveMd5Etag);
+    ObjectMd5 whole = new ObjectMd5(mayHaveMd5Etag);
     long offset = 0;
     for (long size : sizes) {
       int number = parts.size() + 1;

@@ -8,9 +8,9 @@ import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.common.hash.Hashing;
 import dev.trivet.backup.storage.S3Rejection;
+import dev.trivet.proto.blobs.ImportSource;
 import dev.trivet.s3import.ListingPages.Overlap;
 import dev.trivet.transfer.SortedNames;
-import dev.trivet.proto.blobs.ImportSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -38,7 +38,7 @@ final class Inventory implements AutoCloseable {
     CURRENT,
     /** The entire bucket, by the server's markers. */
     PLAIN,
-    /** A {@link FolderWalk}. */
+    /** A {@link PrefixWalk}. */
     BY_FOLDER,
     /** Only if the others differ: another walk, with a wide overlap. */
     DECIDING
@@ -98,14 +98,14 @@ final class Inventory implements AutoCloseable {
     Digest byFolder =
         list(
             Listing.BY_FOLDER,
-            new FolderWalk(bucket, pageSize - 1, Overlap.ONE_KEY, maxFolders)::forEach);
+            new PrefixWalk(bucket, pageSize - 1, Overlap.ONE_KEY, maxFolders)::forEach);
     if (!failures.isEmpty()
         || plain.versions != byFolder.versions
         || (current != null && current.currentKeys != plain.currentKeys)) {
       var _ =
           list(
               Listing.DECIDING,
-              new FolderWalk(bucket, pageSize * 9 / 10 - 1, Overlap.HALF_A_PAGE, Long.MAX_VALUE)
+              new PrefixWalk(bucket, pageSize * 9 / 10 - 1, Overlap.HALF_A_PAGE, Long.MAX_VALUE)
                   ::forEach);
     }
     finished.remove(Listing.CURRENT);

@@ -1,7 +1,7 @@
 package dev.trivet.s3import;
 
-import dev.trivet.s3import.Inventory.Listing;
 import dev.trivet.proto.blobs.ImportSource;
+import dev.trivet.s3import.Inventory.Listing;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Collections;

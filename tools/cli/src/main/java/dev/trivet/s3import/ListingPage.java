@@ -3,9 +3,9 @@ package dev.trivet.s3import;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.backup.storage.S3Xml;
-import dev.trivet.transfer.ObjectListing;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.ImportSource;
+import dev.trivet.transfer.ObjectListing;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.util.ArrayList;

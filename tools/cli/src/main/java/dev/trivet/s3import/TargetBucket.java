@@ -1,13 +1,13 @@
 package dev.trivet.s3import;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.transfer.ObjectListing;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.proto.log.BucketRecord;
+import dev.trivet.transfer.ObjectListing;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,11 +1,11 @@
 package dev.trivet.cli;
 
-import java.util.function.Supplier;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Runs the command line in this process and captures its output. */
 public final class CommandUse {

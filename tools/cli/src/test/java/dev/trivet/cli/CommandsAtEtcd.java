@@ -46,7 +46,9 @@ abstract class CommandsAtEtcd {
 
   /** The command line as it is, without an endpoint. */
   final CommandLine commandLine() {
-    return Cli.commandLineFor(moreCommands()).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+    return Cli.commandLineFor(moreCommands())
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(err));
   }
 
   /** Runs a command at the etcd; returns its exit code. */

@@ -5,24 +5,24 @@ public sealed interface LeaseCall {
   /** Its id. */
   long lease();
 
-  /** Returns {@link LeaseAnswer.Alive}. */
+  /** Returns {@link LeaseResult.Alive}. */
   record Grant(long lease) implements LeaseCall {}
 
-  /** Returns {@link LeaseAnswer.Alive} or {@link LeaseAnswer.Ended}. */
+  /** Returns {@link LeaseResult.Alive} or {@link LeaseResult.Ended}. */
   record Renew(long lease) implements LeaseCall {}
 
   /**
-   * Puts a key that lives as long as the lease; returns {@link LeaseAnswer.Attached} or {@link
-   * LeaseAnswer.Ended}. No key is attached to two leases, and none is deleted.
+   * Puts a key that lives as long as the lease; returns {@link LeaseResult.Attached} or {@link
+   * LeaseResult.Ended}. No key is attached to two leases, and none is deleted.
    */
   record Attach(long lease, String key) implements LeaseCall {}
 
   /**
-   * Reads the attached key, not from a node that may be behind; returns {@link LeaseAnswer.There}
-   * or {@link LeaseAnswer.Gone}.
+   * Reads the attached key, not from a node that may be behind; returns {@link LeaseResult.There}
+   * or {@link LeaseResult.Gone}.
    */
   record Look(long lease, String key) implements LeaseCall {}
 
-  /** Returns {@link LeaseAnswer.Ended}. */
+  /** Returns {@link LeaseResult.Ended}. */
   record Revoke(long lease) implements LeaseCall {}
 }

@@ -5,15 +5,15 @@ public sealed interface LockCall {
   /** Which lock. */
   String lock();
 
-  /** Waits for the lock; returns {@link LockAnswer.Held}. */
+  /** Waits for the lock; returns {@link LockResponse.Held}. */
   record Acquire(String lock) implements LockCall {}
 
   /**
    * Writes in one transaction, on condition that the lock is held with this token; returns {@link
-   * LockAnswer.Written}. If the condition fails, the call is rejected.
+   * LockResponse.Written}. If the condition fails, the call is rejected.
    */
   record GuardedWrite(String lock, long token) implements LockCall {}
 
-  /** Returns {@link LockAnswer.Released}. */
+  /** Returns {@link LockResponse.Released}. */
   record Release(String lock, long token) implements LockCall {}
 }

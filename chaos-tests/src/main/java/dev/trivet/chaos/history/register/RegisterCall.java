@@ -5,21 +5,21 @@ public sealed interface RegisterCall {
   /** The key that it addresses. */
   String key();
 
-  /** Returns {@link RegisterAnswer.Value} or {@link RegisterAnswer.Absent}. */
+  /** Returns {@link RegisterResponse.Value} or {@link RegisterResponse.Absent}. */
   record Get(String key) implements RegisterCall {}
 
-  /** Returns {@link RegisterAnswer.Done}. */
+  /** Returns {@link RegisterResponse.Done}. */
   record Put(String key, String value) implements RegisterCall {}
 
-  /** Puts the value if the key is absent; returns {@link RegisterAnswer.Swapped}. */
+  /** Puts the value if the key is absent; returns {@link RegisterResponse.Swapped}. */
   record Create(String key, String value) implements RegisterCall {}
 
   /**
    * Puts the value if the key has the expected one, and not if it is absent; returns {@link
-   * RegisterAnswer.Swapped}.
+   * RegisterResponse.Swapped}.
    */
   record CompareAndSet(String key, String expected, String value) implements RegisterCall {}
 
-  /** Returns {@link RegisterAnswer.Deleted}. */
+  /** Returns {@link RegisterResponse.Deleted}. */
   record Delete(String key) implements RegisterCall {}
 }

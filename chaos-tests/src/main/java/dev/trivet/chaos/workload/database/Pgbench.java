@@ -2,7 +2,7 @@ package dev.trivet.chaos.workload.database;
 
 import dev.trivet.chaos.environment.Programs;
 import dev.trivet.chaos.workload.ledger.WorkloadMount;
-import dev.trivet.store.Folders;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -189,6 +189,6 @@ public final class Pgbench implements AutoCloseable {
       clients.destroyForcibly();
     }
     server.close();
-    Folders.deleteTree(scratch);
+    Directories.deleteTree(scratch);
   }
 }

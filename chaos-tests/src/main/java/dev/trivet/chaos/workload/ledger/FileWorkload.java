@@ -56,8 +56,8 @@ public final class FileWorkload implements Workload {
   }
 
   private void readAnswers(Process from) {
-    try (BufferedReader answers = from.inputReader()) {
-      for (String line = answers.readLine(); line != null; line = answers.readLine()) {
+    try (BufferedReader responses = from.inputReader()) {
+      for (String line = responses.readLine(); line != null; line = responses.readLine()) {
         String name = line.substring(line.indexOf(' ') + 1);
         if (line.startsWith("done ")) {
           ledger.acknowledge(name, FileWriters.content(name));
@@ -97,7 +97,7 @@ public final class FileWorkload implements Workload {
       if (code != 0) {
         broken.add("the mount ended with code " + code + ": see " + log);
       }
-      broken.addAll(FilePromises.broken(directory, ledger.acknowledged().keySet()));
+      broken.addAll(FileGuarantees.broken(directory, ledger.acknowledged().keySet()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       broken.add("the check of the files was interrupted");

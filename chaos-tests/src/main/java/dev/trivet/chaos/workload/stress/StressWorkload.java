@@ -50,7 +50,7 @@ public final class StressWorkload implements HistoryWorkload {
   private final long seed;
   private final Path workDirectory;
   private final StressMounts mounts;
-  private final List<Team> teams = new CopyOnWriteArrayList<>();
+  private final List<RoleProcesses> teams = new CopyOnWriteArrayList<>();
   private final List<Finding> findings = new CopyOnWriteArrayList<>();
   private volatile long startNanos;
   private volatile boolean isStopping;
@@ -77,10 +77,10 @@ public final class StressWorkload implements HistoryWorkload {
   public void start() throws IOException, InterruptedException {
     Path program = StressProgram.compile(workDirectory.resolve("stress-program"));
     mounts.open(name, endpoints);
-    Team.Setup setup =
-        new Team.Setup(List.of(program.toString()), seed, kind, mounts.directories());
-    for (String role : Team.ROLES) {
-      teams.add(new Team(setup, role, workDirectory.resolve(name).resolve(role)));
+    RoleProcesses.Setup setup =
+        new RoleProcesses.Setup(List.of(program.toString()), seed, kind, mounts.directories());
+    for (String role : RoleProcesses.ROLES) {
+      teams.add(new RoleProcesses(setup, role, workDirectory.resolve(name).resolve(role)));
     }
   }
 
@@ -109,7 +109,7 @@ public final class StressWorkload implements HistoryWorkload {
         }
         endMount(random, !kind.isShared() || random.nextInt(3) > 0);
       }
-      teams.forEach(Team::requestStop);
+      teams.forEach(RoleProcesses::requestStop);
       superviseUntil(() -> false);
     } catch (IOException | TrivetException | IllegalStateException e) {
       report(RESULTS, List.of("the run could not go on: " + e.getMessage()));
@@ -119,15 +119,15 @@ public final class StressWorkload implements HistoryWorkload {
   }
 
   private boolean areTeamsFinished() {
-    return teams.stream().allMatch(Team::isFinished);
+    return teams.stream().allMatch(RoleProcesses::isFinished);
   }
 
-  private static long checks(Team team) {
+  private static long checks(RoleProcesses team) {
     return team.status().get(Field.CHECKS);
   }
 
   /** Also true of a finished team, so that nothing waits for it. */
-  private static boolean hasMoreChecks(Team team, long count) {
+  private static boolean hasMoreChecks(RoleProcesses team, long count) {
     return team.isFinished() || checks(team) > count;
   }
 
@@ -195,7 +195,7 @@ public final class StressWorkload implements HistoryWorkload {
   /** Also returns when no team is left. */
   private void superviseUntil(BooleanSupplier condition) throws IOException, InterruptedException {
     while (!condition.getAsBoolean() && !areTeamsFinished()) {
-      for (Team team : teams) {
+      for (RoleProcesses team : teams) {
         report(RESULTS, team.supervise());
       }
       Thread.sleep(POLL_INTERVAL);
@@ -222,7 +222,8 @@ public final class StressWorkload implements HistoryWorkload {
   public void awaitProgress() throws InterruptedException {
     long end =
         System.nanoTime() + (supervisor == null ? FIRST_CHECK_WAIT : NEXT_CHECK_WAIT).toNanos();
-    Map<Team, Long> earlier = teams.stream().collect(toMap(team -> team, StressWorkload::checks));
+    Map<RoleProcesses, Long> earlier =
+        teams.stream().collect(toMap(team -> team, StressWorkload::checks));
     var _ = startedSupervisor();
     while (!earlier.isEmpty() && System.nanoTime() - end < 0) {
       Thread.sleep(POLL_INTERVAL);
@@ -256,7 +257,7 @@ public final class StressWorkload implements HistoryWorkload {
     return total(teams, field);
   }
 
-  private static long total(List<Team> teams, Field field) {
+  private static long total(List<RoleProcesses> teams, Field field) {
     return teams.stream().mapToLong(team -> team.status().get(field)).sum();
   }
 
@@ -282,9 +283,9 @@ public final class StressWorkload implements HistoryWorkload {
   }
 
   /** What a run must have checked to prove anything, and has not. */
-  static List<String> omissions(List<Team> teams) {
+  static List<String> omissions(List<RoleProcesses> teams) {
     List<String> omissions = new ArrayList<>();
-    for (Team team : teams) {
+    for (RoleProcesses team : teams) {
       if (team.status().get(Field.ROUNDS_VERIFIED) == 0) {
         omissions.add(team.role() + ": no round was verified");
       }
@@ -297,7 +298,7 @@ public final class StressWorkload implements HistoryWorkload {
 
   @Override
   public void close() throws IOException {
-    teams.forEach(Team::close);
+    teams.forEach(RoleProcesses::close);
     if (supervisor != null) {
       supervisor.interrupt();
     }

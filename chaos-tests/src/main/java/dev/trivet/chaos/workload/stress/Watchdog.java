@@ -23,7 +23,7 @@ record Watchdog(Duration suspectAge, Duration limit) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   /** Waits for the suspect calls, and describes each team's oldest one that does not return. */
-  List<String> awaitSuspectCalls(List<Team> teams) throws InterruptedException {
+  List<String> awaitSuspectCalls(List<RoleProcesses> teams) throws InterruptedException {
     long start = System.nanoTime();
     while (true) {
       List<String> stuck = callsBefore(start - suspectAge.toNanos(), teams);
@@ -34,9 +34,9 @@ record Watchdog(Duration suspectAge, Duration limit) {
     }
   }
 
-  private static List<String> callsBefore(long nanos, List<Team> teams) {
+  private static List<String> callsBefore(long nanos, List<RoleProcesses> teams) {
     List<String> descriptions = new ArrayList<>();
-    for (Team team : teams) {
+    for (RoleProcesses team : teams) {
       List<Call> calls =
           team.status().runningCalls().stream()
               .filter(call -> call.sinceNanos() - nanos < 0)

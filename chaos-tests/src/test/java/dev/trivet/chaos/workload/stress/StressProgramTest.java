@@ -54,8 +54,8 @@ final class StressProgramTest {
 
   @Test
   void everyRolePassesOnACorrectFileSystemAcrossACrash() throws Exception {
-    for (String role : Team.ROLES) {
-      try (Team team = team(role, "none")) {
+    for (String role : RoleProcesses.ROLES) {
+      try (RoleProcesses team = team(role, "none")) {
         crashAfterSomeWork(team);
         team.requestStop();
 
@@ -85,8 +85,8 @@ final class StressProgramTest {
 
   @Test
   void durableDataThatACrashDamagedIsFound() throws Exception {
-    for (String role : Team.ROLES) {
-      try (Team team = team(role, "none")) {
+    for (String role : RoleProcesses.ROLES) {
+      try (RoleProcesses team = team(role, "none")) {
         crashAfterSomeWork(team);
         overwriteFiles(mount().resolve(role));
         team.requestStop();
@@ -102,7 +102,7 @@ final class StressProgramTest {
 
   @Test
   void durableRecordsThatACrashLostAreFound() throws Exception {
-    try (Team team = team("append", "none")) {
+    try (RoleProcesses team = team("append", "none")) {
       crashAfterSomeWork(team);
       for (Path log : files(mount())) {
         Files.write(log, new byte[0]);
@@ -118,7 +118,7 @@ final class StressProgramTest {
 
   @Test
   void durableNamesThatACrashLostAreFound() throws Exception {
-    try (Team team = team("trees", "none")) {
+    try (RoleProcesses team = team("trees", "none")) {
       crashAfterSomeWork(team);
       for (Path file : files(mount())) {
         Files.delete(file);
@@ -135,7 +135,7 @@ final class StressProgramTest {
   @Test
   void theWatchdogNamesACallThatNeverReturns() throws Exception {
     Watchdog watchdog = new Watchdog(Duration.ZERO, Duration.ofMillis(100));
-    try (Team team = team("pages", "stuck-fsync")) {
+    try (RoleProcesses team = team("pages", "stuck-fsync")) {
       var _ =
           superviseUntil(
               team,
@@ -152,14 +152,14 @@ final class StressProgramTest {
 
   @Test
   void aRunThatCheckedNothingIsReported() throws Exception {
-    try (Team team = team("data", "none")) {
+    try (RoleProcesses team = team("data", "none")) {
       assertThat(StressWorkload.omissions(List.of(team)))
           .containsExactly("data: no round was verified", "nothing was verified after a crash");
     }
   }
 
   private void assertFinds(String role, String fault, String pattern) throws Exception {
-    try (Team team = team(role, fault)) {
+    try (RoleProcesses team = team(role, fault)) {
       assertThat(superviseUntil(team, () -> false))
           .singleElement()
           .asString()
@@ -173,22 +173,23 @@ final class StressProgramTest {
     return directory.resolve("mount");
   }
 
-  private Team team(String role, String fault) throws IOException {
+  private RoleProcesses team(String role, String fault) throws IOException {
     List<String> command =
         List.of("env", "LD_PRELOAD=" + faultyCalls, "FAULT=" + fault, program.toString());
     Path mount = Files.createDirectories(mount());
-    Team.Setup setup = new Team.Setup(command, 7, VolumeKind.SHARED, List.of(mount, mount));
-    return new Team(setup, role, directory.resolve(role + "-" + fault));
+    RoleProcesses.Setup setup =
+        new RoleProcesses.Setup(command, 7, VolumeKind.SHARED, List.of(mount, mount));
+    return new RoleProcesses(setup, role, directory.resolve(role + "-" + fault));
   }
 
   /** Ends the team's processes in the middle of a round, as the end of a mount does. */
-  private void crashAfterSomeWork(Team team) throws Exception {
+  private void crashAfterSomeWork(RoleProcesses team) throws Exception {
     assertThat(superviseUntil(team, () -> team.status().get(Field.CHECKS) > 50)).isEmpty();
     team.expectEndOf(mount());
     await().until(() -> !team.isRunning());
   }
 
-  private static List<String> superviseUntil(Team team, BooleanSupplier condition)
+  private static List<String> superviseUntil(RoleProcesses team, BooleanSupplier condition)
       throws Exception {
     List<String> violations = new ArrayList<>();
     while (!team.isFinished() && !condition.getAsBoolean()) {

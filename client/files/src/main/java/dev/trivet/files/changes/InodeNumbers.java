@@ -1,8 +1,8 @@
 package dev.trivet.files.changes;
 
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.threads.LockOrder;
 import dev.trivet.files.threads.LockRank;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.ReserveInodes;
 import java.util.List;

@@ -2,16 +2,16 @@ package dev.trivet.files.content;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.StoredFiles;
-import dev.trivet.files.threads.Threads;
-import dev.trivet.files.cache.Inode;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.journal.Futures;
 import dev.trivet.files.journal.JournalEntry;
 import dev.trivet.files.journal.Payload;
 import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.threads.Threads;
 import dev.trivet.files.writeback.BufferedFile;
 import dev.trivet.files.writeback.FileBuffer;
 import dev.trivet.files.writeback.FileBuffer.Layer;
@@ -52,7 +52,7 @@ public final class OpenFile extends BufferedFile {
   private final Changes changes;
   private final StoredFiles store;
   private final OpenFiles owner;
-  private final Proposals proposals;
+  private final PendingFileChanges proposals;
 
   /** Whether the buffer holds appends whose offset the cluster chooses. */
   private boolean isAppending;
@@ -84,7 +84,7 @@ public final class OpenFile extends BufferedFile {
     this.cache = cache;
     this.changes = changes;
     this.store = changes.store();
-    this.proposals = new Proposals(inode, changes);
+    this.proposals = new PendingFileChanges(inode, changes);
     this.owner = owner;
   }
 
@@ -100,7 +100,7 @@ public final class OpenFile extends BufferedFile {
     }
   }
 
-  Proposals proposals() {
+  PendingFileChanges proposals() {
     return proposals;
   }
 

@@ -46,9 +46,9 @@ public final class WriteMemory {
    *     unavailable
    */
   boolean makeRoom(OpenFile writer, int bytes, Supplier<List<OpenFile>> files) {
-    Set<OpenFile> refused = new HashSet<>();
+    Set<OpenFile> rejected = new HashSet<>();
     while (writer.heldBytes() + bytes > limitBytes - heldBytes.get()) {
-      OpenFile largest = largest(files.get(), refused);
+      OpenFile largest = largest(files.get(), rejected);
       if (largest == null) {
         return false;
       }
@@ -58,15 +58,15 @@ public final class WriteMemory {
         if (largest == writer || SessionRetries.isRetried(e.code())) {
           throw e;
         }
-        refused.add(largest);
+        rejected.add(largest);
       }
     }
     return true;
   }
 
-  private static @Nullable OpenFile largest(List<OpenFile> files, Set<OpenFile> refused) {
+  private static @Nullable OpenFile largest(List<OpenFile> files, Set<OpenFile> rejected) {
     return files.stream()
-        .filter(file -> !refused.contains(file) && file.heldBytes() > 0)
+        .filter(file -> !rejected.contains(file) && file.heldBytes() > 0)
         .max(Comparator.comparingLong(OpenFile::heldBytes))
         .orElse(null);
   }

@@ -1,8 +1,8 @@
 package dev.trivet.files.data;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.frames.ExtentSlice;
 import dev.trivet.files.memory.Budget;
+import dev.trivet.frames.ExtentSlice;
 import dev.trivet.proto.files.Slice;
 import java.util.Collection;
 import java.util.LinkedHashSet;

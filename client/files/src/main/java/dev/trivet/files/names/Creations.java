@@ -1,13 +1,13 @@
 package dev.trivet.files.names;
 
+import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.InodeNumbers;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import dev.trivet.files.content.VolumeSpace;
-import dev.trivet.files.cache.Inode;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;

@@ -1,11 +1,11 @@
 package dev.trivet.files.names;
 
+import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
-import dev.trivet.files.cache.Inode;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.journal.Futures;
 import dev.trivet.files.journal.JournalEntry;
 import dev.trivet.files.posix.PosixAcl;

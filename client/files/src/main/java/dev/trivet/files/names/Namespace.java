@@ -2,15 +2,15 @@ package dev.trivet.files.names;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
+import dev.trivet.files.cache.CachedTree;
+import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.InodeNumbers;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import dev.trivet.files.content.VolumeSpace;
-import dev.trivet.files.cache.CachedTree;
-import dev.trivet.files.cache.Inode;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.journal.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.posix.FileLimits;

@@ -1,13 +1,13 @@
 package dev.trivet.files.names;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.files.cache.CachedTree;
+import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.InodeNumbers;
 import dev.trivet.files.content.OpenFiles;
-import dev.trivet.files.cache.CachedTree;
-import dev.trivet.files.cache.Inode;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.journal.JournalEntry;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.posix.InodeRules;

@@ -4,8 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.session.SessionListener;
 import dev.trivet.client.internal.session.SessionRetries;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.errors.Outage;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.files.callers.Caller;
 import dev.trivet.files.data.DataPath;
 import dev.trivet.posix.DelegationRules;

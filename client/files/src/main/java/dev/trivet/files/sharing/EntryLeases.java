@@ -2,11 +2,11 @@ package dev.trivet.files.sharing;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Ownership;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.threads.LockOrder;
 import dev.trivet.files.threads.LockRank;
-import dev.trivet.files.cache.MetadataCache;
-import dev.trivet.files.posix.FileSystem;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.sharing.NameChange;

@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Ownership;
 import dev.trivet.files.content.OpenFiles;
@@ -8,7 +9,6 @@ import dev.trivet.files.feed.ChangeFollower;
 import dev.trivet.files.feed.MountUpdater;
 import dev.trivet.files.locks.FileLocks;
 import dev.trivet.files.session.Cluster;
-import dev.trivet.files.cache.MetadataCache;
 
 /** The parts of the file system that sharing acts on. */
 record Parts(

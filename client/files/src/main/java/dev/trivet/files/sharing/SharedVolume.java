@@ -3,6 +3,7 @@ package dev.trivet.files.sharing;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.callers.Caller;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.content.OpenFiles;
@@ -11,7 +12,6 @@ import dev.trivet.files.feed.ChangeFollower;
 import dev.trivet.files.feed.MountUpdater;
 import dev.trivet.files.locks.FileLocks;
 import dev.trivet.files.threads.Threads;
-import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Rename;
 import dev.trivet.proto.resume.SavedLock;
@@ -38,7 +38,7 @@ public final class SharedVolume {
   private final ChangeFollower follower;
   private final Acknowledger acknowledger;
   private final Grants grants;
-  private final Returns returns;
+  private final DelegationReturner returns;
   private final UnwrittenFiles unwritten = new UnwrittenFiles(System::nanoTime);
 
   /** Must be followed by {@link #join} or {@link #resume}. */
@@ -52,7 +52,7 @@ public final class SharedVolume {
     follower = parts.follower();
     acknowledger = new Acknowledger(changes.store(), updates, leases, files);
     grants = new Grants(changes);
-    returns = new Returns(parts, acknowledger, grants);
+    returns = new DelegationReturner(parts, acknowledger, grants);
   }
 
   /**

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A file stays paused while its write-back runs. One that has failed is <em>stalled</em>: it is
  * tried again until it is returned, and meanwhile the cluster fails the calls that need it. Guarded
- * by the lock of {@link Returns}.
+ * by the lock of {@link DelegationReturner}.
  */
 final class UnfinishedReturns {
   private static final Logger LOG = LoggerFactory.getLogger(UnfinishedReturns.class);

@@ -2,10 +2,10 @@ package dev.trivet.files.writeback;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.files.threads.Threads;
 import dev.trivet.files.journal.DirtyRanges;
 import dev.trivet.files.journal.FileRange;
 import dev.trivet.files.journal.Payload;
+import dev.trivet.files.threads.Threads;
 import dev.trivet.files.writeback.FileBuffer.Layer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.trivet.files.writeback;
 
 import dev.trivet.errors.Errno;
-import dev.trivet.files.threads.Threads;
 import dev.trivet.files.cache.InodeSet;
 import dev.trivet.files.journal.Futures;
 import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.threads.Threads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package dev.trivet.mount.caches;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.files.posix.FileSystem;
+import dev.trivet.mount.kernel.SentEntry;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

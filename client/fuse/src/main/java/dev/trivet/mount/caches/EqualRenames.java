@@ -2,12 +2,12 @@ package dev.trivet.mount.caches;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.SentEntry;
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.files.posix.FileSystem;
 import dev.trivet.proto.files.Attributes;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -1,13 +1,13 @@
 package dev.trivet.mount.caches;
 
 import dev.trivet.errors.TrivetException;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
+import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.SentEntry;
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.files.posix.FileSystem;
-import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import java.util.ArrayList;

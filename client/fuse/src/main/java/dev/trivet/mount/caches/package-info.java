@@ -7,8 +7,8 @@
  * if the kernel has not dropped something yet, the acknowledgement of the change waits instead.
  *
  * <p>An exclusive mount lets the kernel cache for a day ({@link
- * dev.trivet.mount.caches.CacheTimes}), which {@link
- * dev.trivet.mount.caches.ExclusiveCache} makes safe.
+ * dev.trivet.mount.caches.CacheTimes}), which {@link dev.trivet.mount.caches.ExclusiveCache} makes
+ * safe.
  */
 @NullMarked
 package dev.trivet.mount.caches;

@@ -108,7 +108,7 @@ public final class KernelChannel {
   /** Sends the deferred response to a write. */
   public void respondWritten(long unique, int bytes) {
     ByteBuffer body = ByteBuffer.allocate(8).order(ByteOrder.nativeOrder());
-    Answers.written(body, bytes);
+    FuseReplies.written(body, bytes);
     var _ = send(0, unique, body.flip());
   }
 

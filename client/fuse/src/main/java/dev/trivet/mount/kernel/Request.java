@@ -32,14 +32,14 @@ public final class Request {
   private static final int LONGEST_SHORT_BYTES = 8192;
 
   /** Exceeds the size of the response to a write. */
-  private static final int SHORT_ANSWER_BYTES = 64;
+  private static final int SHORT_RESPONSE_BYTES = 64;
 
   private final MemorySegment state;
   private final MemorySegment in;
   private final ByteBuffer inBytes;
   private final Answer longAnswer;
   private final Answer shortAnswer;
-  private Answer answer;
+  private Answer response;
   private int descriptor;
   private int sentErrno;
   private int sentBytes;
@@ -73,8 +73,8 @@ public final class Request {
     in = buffer;
     inBytes = in.asByteBuffer().order(ByteOrder.nativeOrder());
     longAnswer = Answer.in(in.asSlice(LONGEST_SHORT_BYTES));
-    shortAnswer = Answer.in(arena.allocate(SHORT_ANSWER_BYTES, 8));
-    answer = longAnswer;
+    shortAnswer = Answer.in(arena.allocate(SHORT_RESPONSE_BYTES, 8));
+    response = longAnswer;
   }
 
   /** Blocks until the kernel has a request; returns its length or {@code -errno}. */
@@ -86,7 +86,7 @@ public final class Request {
     abandoned = new CompletableFuture<>();
     caller = new Caller();
     long length = Libc.read(state, fromDescriptor, in, in.byteSize());
-    answer = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
+    response = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
     return length;
   }
 
@@ -256,22 +256,22 @@ public final class Request {
    * Returns the empty buffer for the response's body, in native byte order. Its content is sent.
    */
   public ByteBuffer reply() {
-    return answer.body().clear();
+    return response.body().clear();
   }
 
   /** Reads back what was put into {@link #reply()}. */
   public long replyLong(int offset) {
-    return answer.body().getLong(offset);
+    return response.body().getLong(offset);
   }
 
   /** What was put into {@link #reply()}, which ends at the buffer's position. */
   ByteBuffer filledReply() {
-    return answer.body();
+    return response.body();
   }
 
   /** Sends what was put into {@link #reply()}. */
   public void send() {
-    send(0, answer.body().position());
+    send(0, response.body().position());
   }
 
   public void sendEmpty() {
@@ -295,8 +295,8 @@ public final class Request {
     sentErrno = errno;
     sentBytes = bodyBytes;
     int length = OUT_HEADER_BYTES + bodyBytes;
-    answer.header().putInt(0, length).putInt(4, -errno).putLong(8, inBytes.getLong(8));
-    long result = Libc.write(state, descriptor, answer.out(), length);
+    response.header().putInt(0, length).putInt(4, -errno).putLong(8, inBytes.getLong(8));
+    long result = Libc.write(state, descriptor, response.out(), length);
     // ENOENT: the request was interrupted or aborted; ENODEV: unmounted meanwhile.
     if (result < 0 && result != -Errno.ENOENT && result != -Errno.ENODEV) {
       LOG.error(

@@ -37,7 +37,7 @@ public interface SentEntry {
 
       // In a listing, a name follows each entry.
       int next() {
-        return start + Answers.nameBytes(reply.getInt(start + NAME_LENGTH_OFFSET), true);
+        return start + FuseReplies.nameBytes(reply.getInt(start + NAME_LENGTH_OFFSET), true);
       }
     }
 

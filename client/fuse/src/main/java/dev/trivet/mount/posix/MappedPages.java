@@ -1,8 +1,8 @@
 package dev.trivet.mount.posix;
 
-import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.callers.Caller;
+import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.MappableFiles;
 import dev.trivet.mount.kernel.Opcode;

@@ -1,9 +1,9 @@
 package dev.trivet.mount.process;
 
 import com.google.common.base.Splitter;
+import dev.trivet.common.CheckedJvms;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.common.CheckedJvms;
 import dev.trivet.jvm.QuickCompiler;
 import java.io.File;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.trivet.mount.requests;
 
-import dev.trivet.mount.caches.CacheTimes;
-import dev.trivet.mount.kernel.Answers;
-import dev.trivet.mount.kernel.Request;
 import dev.trivet.files.posix.FileSystem;
-import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.files.posix.Privileges;
+import dev.trivet.mount.caches.CacheTimes;
+import dev.trivet.mount.kernel.FuseReplies;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.SetAttributes;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ final class AttributeRequests {
   /** Linux 6.6 and later send this instead of GETATTR if a program asks for the birth time. */
   void statx(FileSystem files, Request request) {
     Attributes found = files.attributes(request.node());
-    Answers.statx(
+    FuseReplies.statx(
         request.reply(),
         FileTypes.stat(found),
         found.getBirthTimeNanos(),
@@ -92,12 +92,13 @@ final class AttributeRequests {
   }
 
   private void put(Request request, Attributes attributes) {
-    Answers.attributes(request.reply(), FileTypes.stat(attributes), times.ofAttributes(attributes));
+    FuseReplies.attributes(
+        request.reply(), FileTypes.stat(attributes), times.ofAttributes(attributes));
   }
 
   void space(FileSystem files, Request request) {
     FileSystem.Usage usage = files.usage();
-    Answers.space(
+    FuseReplies.space(
         request.reply(),
         usage.totalBytes() / BLOCK_BYTES,
         usage.freeBytes() / BLOCK_BYTES,

@@ -8,13 +8,13 @@ import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.cache.DirectoryName;
-import dev.trivet.mount.caches.CacheTimes;
-import dev.trivet.mount.caches.KernelListings;
-import dev.trivet.mount.kernel.Answers;
-import dev.trivet.mount.kernel.KernelChannel;
-import dev.trivet.mount.kernel.Request;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
+import dev.trivet.mount.caches.CacheTimes;
+import dev.trivet.mount.caches.KernelListings;
+import dev.trivet.mount.kernel.FuseReplies;
+import dev.trivet.mount.kernel.KernelChannel;
+import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.resume.OpenDirectory;
@@ -109,8 +109,8 @@ final class DirectoryRequests {
     long handle = handles.incrementAndGet() | (isCaching ? KernelListings.CACHING_HANDLE : 0);
     streams.put(handle, stream);
     // Any other open would drop the caching handle's listing.
-    int options = Answers.FOPEN_KEEP_CACHE | (isCaching ? Answers.FOPEN_CACHE_DIR : 0);
-    Answers.opened(request.reply(), handle, options);
+    int options = FuseReplies.FOPEN_KEEP_CACHE | (isCaching ? FuseReplies.FOPEN_CACHE_DIR : 0);
+    FuseReplies.opened(request.reply(), handle, options);
   }
 
   /** A digest of what a stream lists; null if it has too many names or cannot be read. */
@@ -244,7 +244,8 @@ final class DirectoryRequests {
         position < FIRST_NAME
             ? dot(files, directory, position)
             : stream.get(position - FIRST_NAME, after -> files.list(directory, after));
-    if (listed == null || Answers.nameBytes(listed.name().size(), withEntry) > reply.remaining()) {
+    if (listed == null
+        || FuseReplies.nameBytes(listed.name().size(), withEntry) > reply.remaining()) {
       return false;
     }
     if (withEntry) {
@@ -252,14 +253,15 @@ final class DirectoryRequests {
       // the name up when it needs to.
       Attributes current = position < FIRST_NAME ? null : files.peek(directory, listed);
       if (current == null) {
-        Answers.noEntry(reply, 0);
+        FuseReplies.noEntry(reply, 0);
       } else {
         int seconds = times.ofName(files, directory, listed.name(), current);
-        Answers.entry(
+        FuseReplies.entry(
             reply, FileTypes.stat(current), seconds, times.ofEntryAttributes(files, current));
       }
     }
-    Answers.name(reply, listed.inode(), listed.mode(), listed.name().toByteArray(), position + 1);
+    FuseReplies.name(
+        reply, listed.inode(), listed.mode(), listed.name().toByteArray(), position + 1);
     return true;
   }
 

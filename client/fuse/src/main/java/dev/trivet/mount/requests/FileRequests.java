@@ -2,15 +2,15 @@ package dev.trivet.mount.requests;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.mount.kernel.Answers;
-import dev.trivet.mount.kernel.FuseConnection;
-import dev.trivet.mount.kernel.Opcode;
-import dev.trivet.mount.kernel.Request;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
-import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.files.posix.Privileges;
+import dev.trivet.mount.kernel.FuseConnection;
+import dev.trivet.mount.kernel.FuseReplies;
+import dev.trivet.mount.kernel.Opcode;
+import dev.trivet.mount.kernel.Request;
+import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.shared.SharedMount;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -92,7 +92,7 @@ final class FileRequests {
     if (sharing != null && sharing.pages().isDropper(request)) {
       // A process that waits for a FLUSH cannot be killed, and the shell must end with this one.
       long handle = sharing.pages().nextHandle() << NUMBER_SHIFT;
-      Answers.opened(request.reply(), handle, Answers.FOPEN_NOFLUSH);
+      FuseReplies.opened(request.reply(), handle, FuseReplies.FOPEN_NOFLUSH);
     } else {
       putOpened(request.reply(), request.node(), flags, mayKeepCache);
     }
@@ -101,20 +101,20 @@ final class FileRequests {
   /** Appends the {@code fuse_open_out} of a file that has been opened. */
   void putOpened(ByteBuffer reply, long inode, OpenFlags flags, boolean mayKeepCache) {
     long handle = flags.writes() ? WRITABLE : 0;
-    int options = mayKeepCache && !distrustsPages ? Answers.FOPEN_KEEP_CACHE : 0;
+    int options = mayKeepCache && !distrustsPages ? FuseReplies.FOPEN_KEEP_CACHE : 0;
     if (sharing != null) {
       handle |= sharing.pages().nextHandle() << NUMBER_SHIFT;
       options = sharing.pages().mayKeep(inode) ? options : 0;
       // The page cache would split an append in two, and keep it at an offset that may be wrong.
       if (flags.writes() && flags.appends()) {
         handle |= UNCACHED;
-        options |= Answers.FOPEN_DIRECT_IO;
+        options |= FuseReplies.FOPEN_DIRECT_IO;
       }
     } else if (!flags.writes()) {
       // On a shared volume, even this close must be reported, because it ends locks.
-      options |= Answers.FOPEN_NOFLUSH;
+      options |= FuseReplies.FOPEN_NOFLUSH;
     }
-    Answers.opened(reply, handle, options);
+    FuseReplies.opened(reply, handle, options);
   }
 
   /** {@code fuse_read_in}. */
@@ -158,7 +158,7 @@ final class FileRequests {
       // it syncs a checkpoint before the pages that the checkpoint covers.
       files.orderWrites(inode, work -> await(request, work));
     }
-    Answers.written(request.reply(), accepted);
+    FuseReplies.written(request.reply(), accepted);
   }
 
   private int accept(FileSystem files, Request request, boolean isAppend) {

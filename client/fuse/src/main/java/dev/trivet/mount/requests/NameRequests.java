@@ -3,17 +3,17 @@ package dev.trivet.mount.requests;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.CreationMask;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
+import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.files.sharing.SharedVolume;
 import dev.trivet.mount.caches.CacheTimes;
 import dev.trivet.mount.caches.ChangedName;
 import dev.trivet.mount.caches.EqualRenames;
-import dev.trivet.mount.kernel.Answers;
+import dev.trivet.mount.kernel.FuseReplies;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.files.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
-import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.mount.shared.SharedMount;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
@@ -59,7 +59,7 @@ final class NameRequests {
       }
     }
     if (found == null) {
-      Answers.noEntry(request.reply(), times.ofName(files, request.node(), name, null));
+      FuseReplies.noEntry(request.reply(), times.ofName(files, request.node(), name, null));
     } else {
       var _ = putEntry(files, request, name, found);
     }
@@ -225,7 +225,7 @@ final class NameRequests {
   private ByteBuffer putEntry(
       FileSystem files, Request request, ByteString name, Attributes found) {
     ByteBuffer reply = request.reply();
-    Answers.entry(
+    FuseReplies.entry(
         reply,
         FileTypes.stat(found),
         times.ofName(files, request.node(), name, found),

@@ -1,13 +1,13 @@
 package dev.trivet.mount.requests;
 
 import dev.trivet.errors.Errno;
-import dev.trivet.mount.caches.KernelVersion;
-import dev.trivet.mount.kernel.Answers;
-import dev.trivet.mount.kernel.MappableFiles;
-import dev.trivet.mount.kernel.Request;
 import dev.trivet.files.posix.AssumedData;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
+import dev.trivet.mount.caches.KernelVersion;
+import dev.trivet.mount.kernel.FuseReplies;
+import dev.trivet.mount.kernel.MappableFiles;
+import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.CopyRange;
@@ -117,7 +117,7 @@ final class RangeRequests {
     long available = files.attributes(request.node()).getSizeBytes() - sourceOffset;
     long length = Math.min(Math.min(body.getLong(40), available), MAX_COPIED_BYTES);
     if (length <= 0) {
-      Answers.written(request.reply(), 0);
+      FuseReplies.written(request.reply(), 0);
       return;
     }
     if (length < MIN_SHARED_BYTES) {
@@ -142,7 +142,7 @@ final class RangeRequests {
             .setTargetOffset(targetOffset)
             .setLength(length)
             .build();
-    Answers.written(request.reply(), (int) files.copy(range));
+    FuseReplies.written(request.reply(), (int) files.copy(range));
   }
 
   private static void requireRange(long offset, long length) {

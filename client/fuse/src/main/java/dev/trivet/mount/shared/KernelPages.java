@@ -3,13 +3,13 @@ package dev.trivet.mount.shared;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.threads.LockOrder;
 import dev.trivet.files.threads.LockRank;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.files.posix.FileSystem;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;

@@ -6,13 +6,13 @@ import static org.slf4j.MarkerFactory.getMarker;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.mount.kernel.Answers;
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.posix.FileSystem;
+import dev.trivet.mount.kernel.FuseReplies;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.Stat;
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.files.posix.FileSystem;
 import dev.trivet.mount.posix.FileTypes;
 import java.io.BufferedReader;
 import java.io.File;
@@ -226,7 +226,7 @@ final class PageDropper {
     boolean isGetattr = request.opcode() == Opcode.GETATTR;
     if (request.node() >= 0) {
       if (isLookup && request.node() == FileTypes.ROOT && lookedUp(request).equals(name)) {
-        Answers.entry(request.reply(), directory, DIRECTORY_SECONDS);
+        FuseReplies.entry(request.reply(), directory, DIRECTORY_SECONDS);
         return true;
       }
       if (isGetattr && isShellBeforeDrop(request)) {
@@ -240,7 +240,7 @@ final class PageDropper {
     if (isLookup) {
       lookUpFile(files, request);
     } else {
-      Answers.attributes(request.reply(), directory, DIRECTORY_SECONDS);
+      FuseReplies.attributes(request.reply(), directory, DIRECTORY_SECONDS);
     }
     return true;
   }
@@ -260,7 +260,7 @@ final class PageDropper {
       keepSize(drop.inode);
     }
     try {
-      Answers.entry(request.reply(), FileTypes.stat(files.attributes(drop.inode)), 0);
+      FuseReplies.entry(request.reply(), FileTypes.stat(files.attributes(drop.inode)), 0);
     } catch (ErrnoException | TrivetException e) {
       drop.isGone =
           e instanceof ErrnoException

@@ -31,8 +31,8 @@ final class OneFile implements RequestHandler {
     ByteBuffer reply = request.reply();
     switch (request.opcode()) {
       case Opcode.LOOKUP -> lookUp(request, reply);
-      case Opcode.GETATTR -> Answers.attributes(reply, stat(request.node()), CACHE_SECONDS);
-      case Opcode.OPEN, Opcode.OPENDIR -> Answers.opened(reply, 7, 0);
+      case Opcode.GETATTR -> FuseReplies.attributes(reply, stat(request.node()), CACHE_SECONDS);
+      case Opcode.OPEN, Opcode.OPENDIR -> FuseReplies.opened(reply, 7, 0);
       case Opcode.READ -> read(request, reply);
       case Opcode.READDIR, Opcode.READDIRPLUS -> list(request, reply);
       case Opcode.RELEASE, Opcode.RELEASEDIR, Opcode.FLUSH, Opcode.DESTROY -> {}
@@ -49,8 +49,8 @@ final class OneFile implements RequestHandler {
 
   private static void lookUp(Request request, ByteBuffer reply) {
     switch (new String(Request.takeName(request.body()), StandardCharsets.UTF_8)) {
-      case NAME -> Answers.entry(reply, stat(FILE), CACHE_SECONDS);
-      case SLOW_NAME -> Answers.entry(reply, stat(SLOW_FILE), CACHE_SECONDS);
+      case NAME -> FuseReplies.entry(reply, stat(FILE), CACHE_SECONDS);
+      case SLOW_NAME -> FuseReplies.entry(reply, stat(SLOW_FILE), CACHE_SECONDS);
       default -> request.sendError(Errno.ENOENT);
     }
   }
@@ -71,9 +71,9 @@ final class OneFile implements RequestHandler {
   private static void list(Request request, ByteBuffer reply) {
     if (request.body().getLong(8) == 0) {
       if (request.opcode() == Opcode.READDIRPLUS) {
-        Answers.entry(reply, stat(FILE), CACHE_SECONDS);
+        FuseReplies.entry(reply, stat(FILE), CACHE_SECONDS);
       }
-      Answers.name(reply, FILE, 0100644, NAME.getBytes(StandardCharsets.UTF_8), 1);
+      FuseReplies.name(reply, FILE, 0100644, NAME.getBytes(StandardCharsets.UTF_8), 1);
     }
   }
 

@@ -2,9 +2,9 @@ package dev.trivet.docker.model;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Comparator;

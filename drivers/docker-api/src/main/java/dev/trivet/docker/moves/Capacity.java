@@ -1,7 +1,5 @@
 package dev.trivet.docker.moves;
 
-import dev.trivet.proto.services.Footprint;
-import dev.trivet.docker.swarm.Constraints;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Needs;
 import dev.trivet.docker.model.Service;
@@ -9,6 +7,8 @@ import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
 import dev.trivet.docker.model.TaskSpec;
+import dev.trivet.docker.swarm.Constraints;
+import dev.trivet.proto.services.Footprint;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

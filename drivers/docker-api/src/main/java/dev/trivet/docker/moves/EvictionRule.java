@@ -1,11 +1,11 @@
 package dev.trivet.docker.moves;
 
-import dev.trivet.docker.swarm.LocalMarks;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
 import dev.trivet.docker.moves.Decision.Action;
+import dev.trivet.docker.swarm.LocalMarks;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.trivet.docker.moves;
 
-import dev.trivet.proto.services.Footprint;
-import dev.trivet.docker.swarm.HostPaths;
-import dev.trivet.docker.swarm.LocalMarks;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Service;
+import dev.trivet.docker.swarm.HostPaths;
+import dev.trivet.docker.swarm.LocalMarks;
+import dev.trivet.proto.services.Footprint;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

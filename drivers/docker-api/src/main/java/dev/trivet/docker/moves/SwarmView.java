@@ -1,11 +1,11 @@
 package dev.trivet.docker.moves;
 
-import dev.trivet.proto.services.Footprint;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.proto.services.Footprint;
 import java.util.List;
 import java.util.Map;
 

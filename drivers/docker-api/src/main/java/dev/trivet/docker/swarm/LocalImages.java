@@ -1,8 +1,8 @@
 package dev.trivet.docker.swarm;
 
-import dev.trivet.proto.services.LocalImage;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
+import dev.trivet.proto.services.LocalImage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

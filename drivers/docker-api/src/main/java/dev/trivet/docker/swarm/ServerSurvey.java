@@ -1,16 +1,16 @@
 package dev.trivet.docker.swarm;
 
 import com.google.protobuf.MessageLite;
-import dev.trivet.proto.services.LocalVolume;
-import dev.trivet.proto.services.Mount;
-import dev.trivet.proto.services.ServerReport;
-import dev.trivet.proto.services.TaskMount;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountPoint;
+import dev.trivet.proto.services.LocalVolume;
+import dev.trivet.proto.services.Mount;
+import dev.trivet.proto.services.ServerReport;
+import dev.trivet.proto.services.TaskMount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

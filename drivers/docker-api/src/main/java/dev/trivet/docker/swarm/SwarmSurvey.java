@@ -1,14 +1,14 @@
 package dev.trivet.docker.swarm;
 
-import dev.trivet.proto.services.Mount;
-import dev.trivet.proto.services.ServiceSpec;
-import dev.trivet.proto.services.Swarm;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.TaskSpec;
+import dev.trivet.proto.services.Mount;
+import dev.trivet.proto.services.ServiceSpec;
+import dev.trivet.proto.services.Swarm;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

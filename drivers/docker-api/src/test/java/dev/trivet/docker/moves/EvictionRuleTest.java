@@ -2,9 +2,9 @@ package dev.trivet.docker.moves;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.services.Footprint;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.PartialResponses;
+import dev.trivet.proto.services.Footprint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,20 +1,20 @@
 package dev.trivet.driver.csi;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.driver.csi.controller.ControllerSettings;
 import dev.trivet.driver.csi.controller.KubernetesController;
-import dev.trivet.driver.csi.pods.DeletedPods;
 import dev.trivet.driver.csi.kubernetes.Reconcilers;
+import dev.trivet.driver.csi.pods.DeletedPods;
 import dev.trivet.driver.csi.services.ControllerService;
 import dev.trivet.driver.csi.services.IdentityService;
 import dev.trivet.driver.csi.services.NodeService;
 import dev.trivet.driver.csi.services.RegistrationService;
 import dev.trivet.driver.csi.services.Targets;
-import dev.trivet.metrics.MetricsPage;
 import dev.trivet.driver.docker.ControlSocket;
 import dev.trivet.driver.docker.DriverCore;
-import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.metrics.MetricsPage;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

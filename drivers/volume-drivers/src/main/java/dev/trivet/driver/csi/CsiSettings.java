@@ -2,8 +2,8 @@ package dev.trivet.driver.csi;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.errors.ErrorCode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;

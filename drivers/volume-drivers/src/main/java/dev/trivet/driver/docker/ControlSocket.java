@@ -1,8 +1,8 @@
 package dev.trivet.driver.docker;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -2,9 +2,9 @@ package dev.trivet.driver.docker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.common.PrivateDirectory;
-import dev.trivet.metrics.MetricsPage;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
+import dev.trivet.metrics.MetricsPage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package dev.trivet.driver.docker;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.mount.ResumableMount;
 import dev.trivet.mount.kernel.MountCopies;
-import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.proto.resume.MountUsers;
 import java.io.IOException;
 import java.nio.file.Files;

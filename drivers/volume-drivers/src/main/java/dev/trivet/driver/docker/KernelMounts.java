@@ -3,13 +3,13 @@ package dev.trivet.driver.docker;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.mount.ResumableMount;
 import dev.trivet.mount.WriteBudget;
 import dev.trivet.mount.kernel.Descriptor;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.kernel.Mounts;
-import dev.trivet.driver.docker.keeper.DriverPaths;
-import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.proto.log.DriverMountOptions;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.driver.docker.keeper.KeeperClient;
+import dev.trivet.errors.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Gatherers;

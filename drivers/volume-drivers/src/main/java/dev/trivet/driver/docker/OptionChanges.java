@@ -1,6 +1,7 @@
 package dev.trivet.driver.docker;
 
 import dev.trivet.client.internal.input.SharingModes;
+import dev.trivet.docker.model.MountSpec;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.DriverMountOptions;
@@ -10,7 +11,6 @@ import dev.trivet.proto.log.StackOptions;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
-import dev.trivet.docker.model.MountSpec;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;

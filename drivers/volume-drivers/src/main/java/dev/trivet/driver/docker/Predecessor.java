@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.trivet.driver.docker;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.driver.docker.spares.LocalMounts;
+import dev.trivet.errors.ErrorCode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

@@ -3,10 +3,10 @@ package dev.trivet.driver.docker;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.Volumes;
+import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.spares.Spares;
-import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.file.Path;

@@ -2,13 +2,13 @@ package dev.trivet.driver.docker;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.spares.LocalDocker;
-import dev.trivet.proto.log.UpdateVolume;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Task;
+import dev.trivet.driver.docker.spares.LocalDocker;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.log.UpdateVolume;
+import dev.trivet.proto.log.VolumeRecord;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;

@@ -1,10 +1,10 @@
 package dev.trivet.driver.docker;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.metrics.MetricsPage;
 import dev.trivet.driver.docker.failover.LostServers;
-import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.driver.docker.spares.Spares;
+import dev.trivet.metrics.MetricsPage;
 import io.grpc.Channel;
 import java.io.IOException;
 import java.nio.file.Files;

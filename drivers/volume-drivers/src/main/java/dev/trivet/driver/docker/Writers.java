@@ -1,11 +1,11 @@
 package dev.trivet.driver.docker;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
+import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,10 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Struct;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.spares.Spares;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.foreign.ForeignProgram;
-import dev.trivet.local.LocalCluster;
 import dev.trivet.installer.compose.Program;
+import dev.trivet.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
+import dev.trivet.foreign.ForeignProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -50,34 +50,34 @@ public final class KeyCalls {
   }
 
   RangeResponse range(RangeRequest request) {
-    Answer<RangeResponse> answer = new Answer<>();
-    keys.range(request, answer);
-    return answer.await();
+    Answer<RangeResponse> response = new Answer<>();
+    keys.range(request, response);
+    return response.await();
   }
 
   TxnResponse txn(TxnRequest request) {
-    Answer<TxnResponse> answer = new Answer<>();
-    keys.txn(request, answer);
-    return answer.await();
+    Answer<TxnResponse> response = new Answer<>();
+    keys.txn(request, response);
+    return response.await();
   }
 
   DeleteRangeResponse delete(DeleteRangeRequest request) {
-    Answer<DeleteRangeResponse> answer = new Answer<>();
-    keys.deleteRange(request, answer);
-    return answer.await();
+    Answer<DeleteRangeResponse> response = new Answer<>();
+    keys.deleteRange(request, response);
+    return response.await();
   }
 
   /** Grants a lease and returns its id. */
   long grant(long seconds) {
-    Answer<LeaseGrantResponse> answer = new Answer<>();
-    leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build(), answer);
-    return answer.await().getID();
+    Answer<LeaseGrantResponse> response = new Answer<>();
+    leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build(), response);
+    return response.await().getID();
   }
 
   void revoke(long lease) {
-    Answer<LeaseRevokeResponse> answer = new Answer<>();
-    leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build(), answer);
-    var _ = answer.await();
+    Answer<LeaseRevokeResponse> response = new Answer<>();
+    leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build(), response);
+    var _ = response.await();
   }
 
   /** Receives the response of a unary method. */

@@ -1,9 +1,9 @@
 package dev.trivet.api.etcd.coordination;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import dev.trivet.common.Conditions;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.common.Conditions;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.state.entry.Change.KeysChanged;
 import dev.trivet.watch.Interest;

@@ -93,16 +93,16 @@ public record CrossOrigin(Set<String> allowed) {
    *
    * @param origin the request's origin; empty if it has none
    */
-  void allow(String origin, HttpHeaders answer) {
+  void allow(String origin, HttpHeaders response) {
     boolean isAny = allowed.contains("*");
     if (isAny || allowed.contains(origin)) {
-      answer.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, isAny ? "*" : origin);
-      answer.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, METHODS);
-      answer.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, HEADERS);
+      response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, isAny ? "*" : origin);
+      response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, METHODS);
+      response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, HEADERS);
     }
     if (!isAny) {
       // A response for one origin must not be cached for another.
-      answer.set(HttpHeaderNames.VARY, HttpHeaderNames.ORIGIN);
+      response.set(HttpHeaderNames.VARY, HttpHeaderNames.ORIGIN);
     }
   }
 }

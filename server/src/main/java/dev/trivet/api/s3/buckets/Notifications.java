@@ -1,12 +1,12 @@
 package dev.trivet.api.s3.buckets;
 
 import dev.trivet.api.blobs.ObjectWriter;
-import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.api.s3.call.S3Call;
 import dev.trivet.api.s3.errors.S3Error;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlElement;
 import dev.trivet.api.s3.xml.XmlWriter;
+import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.webhooks.EventRule;
 import java.util.HashSet;

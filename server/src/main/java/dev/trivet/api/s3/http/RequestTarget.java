@@ -35,9 +35,9 @@ public record RequestTarget(
    */
   public static RequestTarget parse(String uri, @Nullable String host, List<String> domains) {
     String target = uri.startsWith("/") ? uri : withoutAuthority(uri);
-    int question = target.indexOf('?');
-    String rawPath = question < 0 ? target : target.substring(0, question);
-    String rawQuery = question < 0 ? "" : target.substring(question + 1);
+    int request = target.indexOf('?');
+    String rawPath = request < 0 ? target : target.substring(0, request);
+    String rawQuery = request < 0 ? "" : target.substring(request + 1);
     Map<String, String> query = new HashMap<>();
     UriText.decodeQuery(rawQuery)
         .forEach(pair -> query.putIfAbsent(pair.getKey(), pair.getValue()));

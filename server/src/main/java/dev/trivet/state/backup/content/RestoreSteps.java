@@ -14,7 +14,7 @@ import dev.trivet.proto.snapshot.SnapshotEnd;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
 import dev.trivet.state.backup.BackupScope;
-import dev.trivet.state.backup.LostNumbers;
+import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.backup.RestoreJobs;
 import dev.trivet.state.backup.RestoredIds;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -115,7 +115,7 @@ public final class RestoreSteps {
           throw ErrorCode.INVALID_ARGUMENT.exception("unknown kind of restore");
     }
     if (plan.getKind() != Section.Kind.VOLUME) {
-      LostNumbers.skipObjectNumbers(context, plan.getHead().getObjectVersion());
+      CounterBump.skipObjectNumbers(context, plan.getHead().getObjectVersion());
     }
     return save(RestoreJob.newBuilder().setId(context.next(Counter.RESTORE_JOB)).setPlan(plan));
   }

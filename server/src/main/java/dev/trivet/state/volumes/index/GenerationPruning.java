@@ -2,7 +2,7 @@ package dev.trivet.state.volumes.index;
 
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.state.volumes.layers.SnapshotTable;
 import dev.trivet.state.volumes.layers.StepBudget;
 import dev.trivet.store.Cursor;
@@ -45,7 +45,7 @@ public final class GenerationPruning {
         if (budget.isSpent()) {
           return position(end, cursor.key());
         }
-        budget.spend(SavedRows.pruneRow(context, IndexKeys.savedKeyOf(cursor.key()), older));
+        budget.spend(CopyOnWriteRows.pruneRow(context, IndexKeys.savedKeyOf(cursor.key()), older));
       }
     }
     return null;

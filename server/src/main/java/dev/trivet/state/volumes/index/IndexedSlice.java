@@ -6,7 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.SmallObjects;
-import dev.trivet.state.volumes.layers.SavedRows;
+import dev.trivet.state.volumes.layers.CopyOnWriteRows;
 import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -22,12 +22,12 @@ record IndexedSlice(long volume, SliceKey key, @Nullable ExtentId extent, long l
   /** Null if the row is no slice or only reserves space. */
   static @Nullable IndexedSlice of(Table table, byte[] key, byte[] value) {
     // A restore does not check the keys of a backup's rows.
-    if (key.length < ROW_KEY_BYTES || !SavedRows.isSlice(table, key)) {
+    if (key.length < ROW_KEY_BYTES || !CopyOnWriteRows.isSlice(table, key)) {
       return null;
     }
     boolean isSaved = table == Table.SAVED_ROW;
-    ByteBuffer row = ByteBuffer.wrap(isSaved ? SavedRows.rowKeyOf(key) : key);
-    long generation = isSaved ? SavedRows.generationOf(key) : 0;
+    ByteBuffer row = ByteBuffer.wrap(isSaved ? CopyOnWriteRows.rowKeyOf(key) : key);
+    long generation = isSaved ? CopyOnWriteRows.generationOf(key) : 0;
     Slice slice = parse(value);
     // The inline bytes of a small object are in a row of their own.
     boolean hasData =

@@ -108,7 +108,7 @@ public final class FileRows implements Rows {
   /** Copies a row of {@link #origin}, unless the clone has replaced or deleted it. */
   public void adopt(Table table, byte[] key, byte[] value) {
     if (requireClone().inherits(table, key)) {
-      SavedRows.retain(context, table, value);
+      CopyOnWriteRows.retain(context, table, value);
       context.rows().put(table, key, value);
     }
   }
@@ -179,9 +179,9 @@ public final class FileRows implements Rows {
   private int replace(Table table, byte[] key, byte @Nullable [] value) {
     byte[] old = get(table, key);
     if (!Arrays.equals(old, value)) {
-      SavedRows.retain(context, table, value);
+      CopyOnWriteRows.retain(context, table, value);
       change(table, key, value);
-      SavedRows.release(context, table, key, old);
+      CopyOnWriteRows.release(context, table, key, old);
     }
     return old == null ? 0 : old.length;
   }
@@ -200,18 +200,18 @@ public final class FileRows implements Rows {
     }
     context.rows().delete(table, key);
     if (clone != null && clone.origin().mayHave(key)) {
-      putSaved(table, key, RowKeys.DELETED_IN_CLONE, SavedRows.ABSENT);
+      putSaved(table, key, RowKeys.DELETED_IN_CLONE, CopyOnWriteRows.ABSENT);
     }
   }
 
   private void unshare(Table table, byte[] key, byte @Nullable [] old) {
     if (clone != null && clone.inherits(table, key)) {
       // The caller treats the old row's reference as this volume's own.
-      SavedRows.retain(context, table, old);
+      CopyOnWriteRows.retain(context, table, old);
     }
     if (needsSaving(table, key)) {
-      SavedRows.retain(context, table, old);
-      putSaved(table, key, generation, old == null ? SavedRows.ABSENT : old);
+      CopyOnWriteRows.retain(context, table, old);
+      putSaved(table, key, generation, old == null ? CopyOnWriteRows.ABSENT : old);
     }
   }
 
@@ -221,7 +221,7 @@ public final class FileRows implements Rows {
     }
     return context.rows().get(Table.SAVED_ROW, RowKeys.saved(table, key, generation)) == null
         && (isLastGeneration
-            || SavedRows.firstFrom(context.rows(), table, key, generation) == null);
+            || CopyOnWriteRows.firstFrom(context.rows(), table, key, generation) == null);
   }
 
   private void putSaved(Table table, byte[] key, long under, byte[] value) {

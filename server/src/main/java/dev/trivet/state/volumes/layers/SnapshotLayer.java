@@ -19,7 +19,7 @@ final class SnapshotLayer extends Layer {
 
   @Override
   byte @Nullable [] getFileRow(Table table, byte[] key) {
-    byte[] saved = SavedRows.firstFrom(store, table, key, generation);
+    byte[] saved = CopyOnWriteRows.firstFrom(store, table, key, generation);
     if (saved == null) {
       return live.get(table, key);
     }

@@ -76,7 +76,10 @@ public final class SnapshotSpace {
   private boolean readSaved(ExtentHolders holders, boolean countsInline) {
     byte[] previous = null;
     try (Cursor cursor =
-        rows.scan(Table.SAVED_ROW, SavedRows.slicesStart(volume), SavedRows.slicesEnd(volume))) {
+        rows.scan(
+            Table.SAVED_ROW,
+            CopyOnWriteRows.slicesStart(volume),
+            CopyOnWriteRows.slicesEnd(volume))) {
       while (cursor.next()) {
         if (isCancelled.getAsBoolean()) {
           return false;
@@ -116,7 +119,7 @@ public final class SnapshotSpace {
   }
 
   /**
-   * The snapshots that a saved row serves, by the rule of {@link SavedRows#prune}.
+   * The snapshots that a saved row serves, by the rule of {@link CopyOnWriteRows#prune}.
    *
    * @param servedUpTo the generation of the same key's previous saved row, or 0
    */

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.Inbox;
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.proto.etcd.WatchGrpc;
 import dev.trivet.proto.etcd.WatchRequest;
 import dev.trivet.proto.etcd.WatchResponse;
@@ -43,7 +43,7 @@ final class BundleTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(List.of(new HandingOver()), List.of(), Map.of(), Map.of()));
+          new PortServices(List.of(new HandingOver()), List.of(), Map.of(), Map.of()));
   private ManagedChannel channel;
 
   private record Call(ServerCallStreamObserver<WatchResponse> observer, Bundle bundle) {

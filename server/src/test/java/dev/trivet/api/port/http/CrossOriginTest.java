@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -109,7 +109,7 @@ final class CrossOriginTest {
     ClientPort port =
         new ClientPort(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            new Served(
+            new PortServices(
                 List.of(),
                 List.of(),
                 Map.of("/page", _ -> HttpReply.text(200, "page"), "/ui/", new SameOriginOnly()),

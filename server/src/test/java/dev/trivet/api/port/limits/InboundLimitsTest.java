@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.http.HttpCall;
 import dev.trivet.api.port.http.HttpListener;
 import dev.trivet.api.port.http.HttpResponseStream;
@@ -63,7 +63,7 @@ final class InboundLimitsTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(
+          new PortServices(
               List.of(new Puts(), new Watches()), List.of(), Map.of(), Map.of("/ws", new Sink())),
           limits);
   private ManagedChannel channel;

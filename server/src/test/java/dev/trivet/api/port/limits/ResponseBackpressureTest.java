@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.port.ClientPort;
-import dev.trivet.api.port.Served;
+import dev.trivet.api.port.PortServices;
 import dev.trivet.api.port.http.HttpReply;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.KeyValue;
@@ -64,7 +64,7 @@ final class ResponseBackpressureTest {
   private final ClientPort port =
       new ClientPort(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-          new Served(
+          new PortServices(
               List.of(new LargeAnswers()),
               List.of(),
               Map.of("/large", _ -> new HttpReply(200, "text/plain", HUGE)),

@@ -5,9 +5,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.Salvaged;
+import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.repository.Recipe;
@@ -82,7 +82,7 @@ final class CatalogReader implements ContentReader {
       return new Salvaged(UnsafeByteOperations.unsafeWrap(read(file)), ByteRanges.NONE, "");
     } catch (TrivetException e) {
       Envelope.requireDamage(e);
-      return new Remains(repository, file, e)
+      return new FragmentReassembler(repository, file, e)
           .assemble(catalog.recipes().of(file), this::readIntact);
     }
   }

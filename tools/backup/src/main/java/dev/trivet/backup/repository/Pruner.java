@@ -66,7 +66,7 @@ public final class Pruner {
   /** Changes nothing without a lock. */
   private PruneReport run(
       Retention retention, Set<String> unwanted, @Nullable RepositoryLock lock) {
-    KeptBackups kept = new KeptBackups(repository, unwanted);
+    RetentionPlan kept = new RetentionPlan(repository, unwanted);
     try (DiskMap unused = new DiskMap();
         Catalog catalog = Catalog.load(repository, file -> addIfLeftover(file, unused));
         UsedContent used = new UsedContent(repository, catalog);

@@ -1,7 +1,7 @@
 package dev.trivet.backup.standby;
 
-import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Workers;
+import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.standby.FollowerReport;
 import dev.trivet.proto.standby.GetStandbyRequest;

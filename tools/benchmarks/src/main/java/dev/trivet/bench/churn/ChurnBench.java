@@ -94,7 +94,7 @@ public final class ChurnBench {
                   .unary(
                       KVGrpc.getDeleteRangeMethod().getFullMethodName(),
                       request,
-                      new Answer<>(
+                      new ChurnResponse<>(
                           DeleteRangeResponse.getDefaultInstance(),
                           DeleteRangeResponse::parseFrom,
                           answer -> revision.complete(answer.getHeader().getRevision()),

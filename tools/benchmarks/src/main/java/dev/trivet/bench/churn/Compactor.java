@@ -39,7 +39,7 @@ final class Compactor {
                 .setValue(ByteString.copyFromUtf8(Long.toString(before)))
                 .build()
                 .toByteArray(),
-            new Answer<>(
+            new ChurnResponse<>(
                 PutResponse.getDefaultInstance(),
                 PutResponse::parseFrom,
                 answer -> {
@@ -55,7 +55,7 @@ final class Compactor {
         .unary(
             COMPACT,
             CompactionRequest.newBuilder().setRevision(before).build().toByteArray(),
-            new Answer<>(
+            new ChurnResponse<>(
                 CompactionResponse.getDefaultInstance(),
                 CompactionResponse::parseFrom,
                 _ -> tally.compacted(),

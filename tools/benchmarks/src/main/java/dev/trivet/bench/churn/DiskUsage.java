@@ -21,26 +21,26 @@ import org.jspecify.annotations.Nullable;
  * @param largestBytes of the largest directory
  */
 record DiskUsage(long bytes, long largestBytes) {
-  static DiskUsage of(List<Path> folders) {
+  static DiskUsage of(List<Path> directories) {
     long all = 0;
     long largest = 0;
-    for (Path folder : folders) {
-      long bytes = sizeBytes(folder);
+    for (Path directory : directories) {
+      long bytes = sizeBytes(directory);
       all += bytes;
       largest = Math.max(largest, bytes);
     }
     return new DiskUsage(all, largest);
   }
 
-  private static long sizeBytes(Path folder) {
-    if (!Files.isDirectory(folder)) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(folder + " is not a directory");
+  private static long sizeBytes(Path directory) {
+    if (!Files.isDirectory(directory)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(directory + " is not a directory");
     }
     Sum sum = new Sum();
     try {
-      Files.walkFileTree(folder, sum);
+      Files.walkFileTree(directory, sum);
     } catch (IOException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("cannot read the directory " + folder, e);
+      throw ErrorCode.INVALID_ARGUMENT.exception("cannot read the directory " + directory, e);
     }
     return sum.bytes;
   }
@@ -68,7 +68,7 @@ record DiskUsage(long bytes, long largestBytes) {
     }
 
     @Override
-    public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException e)
+    public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException e)
         throws IOException {
       if (e == null || e instanceof NoSuchFileException) {
         return FileVisitResult.CONTINUE;

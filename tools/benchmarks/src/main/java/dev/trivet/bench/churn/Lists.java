@@ -48,7 +48,7 @@ final class Lists {
         .unary(
             RANGE,
             request,
-            new Answer<>(
+            new ChurnResponse<>(
                 RangeResponse.getDefaultInstance(),
                 RangeResponse::parseFrom,
                 this::answered,

@@ -97,12 +97,12 @@ final class Writer {
     connection.unary(
         TXN,
         request.toByteArray(),
-        new Answer<>(
+        new ChurnResponse<>(
             TxnResponse.getDefaultInstance(),
             TxnResponse::parseFrom,
-            answer -> {
+            response -> {
               work.tally().wrote(System.nanoTime() - sentNanos);
-              answered(kind, pod, answer);
+              answered(kind, pod, response);
               work.free().accept(this);
             },
             failure -> {
@@ -113,9 +113,9 @@ final class Writer {
             }));
   }
 
-  private void answered(Kind kind, Pod pod, TxnResponse answer) {
-    long revision = answer.getHeader().getRevision();
-    if (answer.getSucceeded()) {
+  private void answered(Kind kind, Pod pod, TxnResponse response) {
+    long revision = response.getHeader().getRevision();
+    if (response.getSucceeded()) {
       work.acknowledged().accept(revision);
       pod.is(revision);
       if (kind == Kind.DELETE) {
@@ -124,29 +124,29 @@ final class Writer {
       return;
     }
     if (!pod.isUncertain()) {
-      work.tally().violated(conflict(pod, answer));
+      work.tally().violated(conflict(pod, response));
     }
-    adopt(pod, answer);
+    adopt(pod, response);
   }
 
-  private static Violation conflict(Pod pod, TxnResponse answer) {
+  private static Violation conflict(Pod pod, TxnResponse response) {
     return new Violation(
         Violation.Kind.CONFLICT,
         "%s is not as its writer left it at revision %d: %s"
-            .formatted(pod.key().toStringUtf8(), pod.modRevision(), found(answer)));
+            .formatted(pod.key().toStringUtf8(), pod.modRevision(), found(response)));
   }
 
   /** The mod revision that the transaction read; 0 if the object is not there. */
-  private static long found(TxnResponse answer) {
-    return answer.getResponses(0).getResponseRange().getKvsList().stream()
+  private static long found(TxnResponse response) {
+    return response.getResponses(0).getResponseRange().getKvsList().stream()
         .findFirst()
         .map(object -> object.getModRevision())
         .orElse(0L);
   }
 
   /** Like kube-apiserver, the next transaction compares with the value that was read. */
-  private void adopt(Pod pod, TxnResponse answer) {
-    long found = found(answer);
+  private void adopt(Pod pod, TxnResponse response) {
+    long found = found(response);
     if (found == 0) {
       pods.remove(pod);
     } else {

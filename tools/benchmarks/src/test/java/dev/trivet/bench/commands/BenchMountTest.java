@@ -1,9 +1,9 @@
 package dev.trivet.bench.commands;
 
-import dev.trivet.cli.CommandUse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.JsonFormat;
+import dev.trivet.cli.CommandUse;
 import dev.trivet.proto.cli.MountBenchRow;
 import java.io.IOException;
 import java.nio.file.Path;

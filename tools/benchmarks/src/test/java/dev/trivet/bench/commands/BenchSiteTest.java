@@ -1,8 +1,8 @@
 package dev.trivet.bench.commands;
 
-import dev.trivet.cli.CommandUse;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.cli.CommandUse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

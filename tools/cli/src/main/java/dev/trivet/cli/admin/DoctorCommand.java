@@ -2,13 +2,13 @@ package dev.trivet.cli.admin;
 
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.cli.doctor.Check;
 import dev.trivet.cli.doctor.MachineChecks;
 import dev.trivet.cli.doctor.NodeChecks;
 import dev.trivet.cli.doctor.SupportBundle;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package dev.trivet.cli.auth;
 
 import dev.trivet.cli.options.Quantities;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
-import dev.trivet.cli.settings.OfOneCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The restrictions of a new access key. */
-final class AccessKeySettings implements OfOneCommand {
+final class AccessKeySettings implements CommandScoped {
   @Option(
       names = "--bucket",
       paramLabel = "NAME",

@@ -1,25 +1,25 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.transfer.BackupCalls;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.definitions.Definitions;
-import dev.trivet.proto.webhooks.ExportedWebhook;
-import dev.trivet.cli.settings.OfOneCommand;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.restore.SwarmDefinitions;
 import dev.trivet.installer.restore.SwarmSecrets;
+import dev.trivet.proto.definitions.Definitions;
+import dev.trivet.proto.webhooks.ExportedWebhook;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Option;
 
 /** The option {@code --stacks-from}, and what a backup holds besides the cluster's data. */
-final class DefinitionsOption implements OfOneCommand {
+final class DefinitionsOption implements CommandScoped {
   /** Set by the {@code trivet} command that the installer puts on a swarm's managers. */
   private static final String WRAPPED = "trivet.image";
 

@@ -1,13 +1,13 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.proto.standby.FollowerReport;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.util.Locale;
 import picocli.CommandLine.Option;
 
 /** The options that say what a standby follows, and how closely. */
-public final class FollowOptions implements OfOneCommand {
+public final class FollowOptions implements CommandScoped {
   @Option(
       names = "--every",
       paramLabel = "DURATION",

@@ -1,9 +1,9 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.PathRestore;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.Section;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
  * The options for restoring single files and directories, and for writing data to a local
  * directory.
  */
-final class PathOptions implements OfOneCommand {
+final class PathOptions implements CommandScoped {
   @Option(
       names = "--path",
       paramLabel = "PATH",

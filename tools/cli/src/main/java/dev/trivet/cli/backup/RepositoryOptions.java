@@ -1,12 +1,12 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.format.Retries;
-import dev.trivet.backup.sftp.SftpLocation;
-import dev.trivet.backup.sftp.SftpStorage;
-import dev.trivet.backup.sftp.SshCredentials;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.sftp.SftpLocation;
+import dev.trivet.backup.sftp.SftpStorage;
+import dev.trivet.backup.sftp.SshCredentials;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.S3Storage;
 import dev.trivet.backup.storage.Storage;

@@ -2,15 +2,15 @@ package dev.trivet.cli.backup;
 
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.cli.options.TypedValues;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that say which backups a prune keeps. */
-public final class RetentionOptions implements OfOneCommand {
+public final class RetentionOptions implements CommandScoped {
   @Option(
       names = {"--keep-last", "--keep"},
       paramLabel = "N",

@@ -1,11 +1,11 @@
 package dev.trivet.cli.backup;
 
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.cli.settings.OfOneCommand;
 import picocli.CommandLine.Option;
 
 /** The option of the commands that continue from an earlier state of the keys. */
-public final class RevisionBump implements OfOneCommand {
+public final class RevisionBump implements CommandScoped {
   private static final long MAX_COUNT = 1_000_000_000_000L;
 
   @Option(

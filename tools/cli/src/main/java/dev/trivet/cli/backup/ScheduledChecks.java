@@ -1,9 +1,9 @@
 package dev.trivet.cli.backup;
 
-import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Verifier;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;

@@ -1,10 +1,10 @@
 package dev.trivet.cli.backup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.backup.standby.StandbyClient;
-import dev.trivet.backup.standby.StandbyUpdate;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Workers;
+import dev.trivet.backup.standby.StandbyClient;
+import dev.trivet.backup.standby.StandbyUpdate;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.S3KeyOptions;

@@ -1,4 +1,6 @@
-/** The commands {@code trivet backup} and {@code trivet standby}, and the options that they share. */
+/**
+ * The commands {@code trivet backup} and {@code trivet standby}, and the options that they share.
+ */
 @NullMarked
 package dev.trivet.cli.backup;
 

@@ -1,13 +1,13 @@
 package dev.trivet.cli.coordination;
 
 import dev.trivet.cli.options.Seconds;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
 /** How long to wait for a lock or leadership, and how long it outlives its holder. */
-final class QueueOptions implements OfOneCommand {
+final class QueueOptions implements CommandScoped {
   private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
   @Option(

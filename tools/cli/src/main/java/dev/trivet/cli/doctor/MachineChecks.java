@@ -51,11 +51,11 @@ public final class MachineChecks {
    * Measures how long a directory's disk takes to sync 4 KiB. Every acknowledged write waits for
    * that.
    */
-  public static Check disk(Path folder) {
-    String subject = "disk " + folder;
+  public static Check disk(Path directory) {
+    String subject = "disk " + directory;
     try {
-      String type = Files.getFileStore(folder).type();
-      double[] millis = syncTimes(folder);
+      String type = Files.getFileStore(directory).type();
+      double[] millis = syncTimes(directory);
       String found =
           String.format(
               Locale.ROOT,
@@ -85,8 +85,8 @@ public final class MachineChecks {
   }
 
   /** Returns sorted times. Appends, as a log does, so that the file's length must be synced too. */
-  private static double[] syncTimes(Path folder) throws IOException {
-    Path file = Files.createTempFile(folder, "trivet-doctor", ".tmp");
+  private static double[] syncTimes(Path directory) throws IOException {
+    Path file = Files.createTempFile(directory, "trivet-doctor", ".tmp");
     double[] millis = new double[SYNCS];
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(SYNC_BYTES);

@@ -40,22 +40,23 @@ public final class NodeChecks {
     Set<String> versions = new HashSet<>();
     Map<String, ClusterStatusResponse> bestViews = new LinkedHashMap<>();
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Callable<Answer>> questions = new ArrayList<>();
+      List<Callable<Answer>> requests = new ArrayList<>();
       for (String endpoint : endpoints) {
-        questions.add(() -> ask(endpoint, connect));
+        requests.add(() -> ask(endpoint, connect));
       }
-      List<Future<Answer>> answers = executor.invokeAll(questions);
-      for (int i = 0; i < answers.size(); i++) {
-        Answer answer = answers.get(i).get();
-        checks.addAll(answer.checks);
-        if (answer.isGiven()) {
-          if (clusters.add(answer.status.getClusterId())) {
+      List<Future<Answer>> responses = executor.invokeAll(requests);
+      for (int i = 0; i < responses.size(); i++) {
+        Answer response = responses.get(i).get();
+        checks.addAll(response.checks);
+        if (response.isGiven()) {
+          if (clusters.add(response.status.getClusterId())) {
             try (TrivetClient client = connect.apply(endpoints.get(i))) {
-              ofClusters.addAll(ClusterChecks.of(answer.status, client));
+              ofClusters.addAll(ClusterChecks.of(response.status, client));
             }
           }
-          versions.add(answer.status.getVersion());
-          bestViews.merge(answer.status.getClusterId(), answer.status, VerdictChecks::betterView);
+          versions.add(response.status.getVersion());
+          bestViews.merge(
+              response.status.getClusterId(), response.status, VerdictChecks::betterView);
         }
       }
     } catch (ExecutionException e) {

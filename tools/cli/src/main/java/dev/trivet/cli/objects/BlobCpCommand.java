@@ -1,6 +1,5 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.transfer.FileUpload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
@@ -12,6 +11,7 @@ import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
+import dev.trivet.transfer.FileUpload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

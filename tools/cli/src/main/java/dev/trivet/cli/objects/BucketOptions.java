@@ -2,18 +2,18 @@ package dev.trivet.cli.objects;
 
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The settings of a bucket that the command line can change. */
-final class BucketOptions implements OfOneCommand {
+final class BucketOptions implements CommandScoped {
   @Option(
       names = "--quota",
       paramLabel = "SIZE",

@@ -1,7 +1,7 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.transfer.Hashes;
 import dev.trivet.proto.blobs.Manifest;
+import dev.trivet.transfer.Hashes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileVisitResult;

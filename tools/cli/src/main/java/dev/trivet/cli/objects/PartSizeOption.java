@@ -1,9 +1,9 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.transfer.ResumableUpload;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.transfer.ResumableUpload;
 import picocli.CommandLine.Option;
 
 /** The option {@code --part-size}. */

@@ -1,7 +1,5 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.transfer.ObjectListing;
-import dev.trivet.transfer.ResumableUpload;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
@@ -16,6 +14,8 @@ import dev.trivet.proto.blobs.Listing;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.proto.cli.TransferSummary;
+import dev.trivet.transfer.ObjectListing;
+import dev.trivet.transfer.ResumableUpload;
 import java.util.List;
 import java.util.function.Function;
 

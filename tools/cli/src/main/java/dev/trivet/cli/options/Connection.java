@@ -1,6 +1,6 @@
 package dev.trivet.cli.options;
 
-import io.netty.handler.ssl.SslContext;
+import dev.trivet.cli.settings.Settings;
 import dev.trivet.client.Endpoints;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.InputText;
@@ -9,9 +9,9 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.AuthenticateRequest;
-import dev.trivet.cli.settings.Settings;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;

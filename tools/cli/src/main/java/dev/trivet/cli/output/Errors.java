@@ -2,13 +2,13 @@ package dev.trivet.cli.output;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
+import dev.trivet.cli.settings.Settings;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.cli.ErrorReport;
-import dev.trivet.cli.settings.Settings;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;

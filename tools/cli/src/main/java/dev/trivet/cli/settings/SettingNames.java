@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * The names of options in files and in the environment: {@code get --limit} is {@code get.limit}
  * and {@code TRIVET_GET_LIMIT}. Options that commands share, such as {@code --endpoints}, have no
- * command prefix; those that are {@link OfOneCommand} do.
+ * command prefix; those that are {@link CommandScoped} do.
  */
 final class SettingNames {
   private SettingNames() {}
@@ -64,7 +64,7 @@ final class SettingNames {
 
   private static boolean isShared(CommandSpec command, OptionSpec option) {
     return command.mixins().values().stream()
-        .filter(mixin -> !(mixin.userObject() instanceof OfOneCommand))
+        .filter(mixin -> !(mixin.userObject() instanceof CommandScoped))
         .anyMatch(mixin -> mixin.findOption(option.longestName()) != null);
   }
 

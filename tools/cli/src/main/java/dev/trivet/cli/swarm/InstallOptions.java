@@ -1,8 +1,8 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.cli.settings.OfOneCommand;
 import dev.trivet.installer.commands.Installation;
 import dev.trivet.installer.deployment.DataDirectory;
 import java.nio.file.Path;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of the commands that install Trivet. */
-final class InstallOptions implements OfOneCommand {
+final class InstallOptions implements CommandScoped {
   private static final long MIN_NODE_MEMORY_BYTES = 512L << 20;
 
   @Option(names = "--image", paramLabel = "IMAGE", description = SwarmUpgradeCommand.IMAGE)

@@ -1,23 +1,23 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.cli.backup.FollowOptions;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.backup.ServiceCommands;
-import dev.trivet.cli.backup.FollowOptions;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.ContainerFiles;
-import dev.trivet.proto.definitions.RecoveryFile;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.commands.RepositorySetup;
+import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.installer.deployment.SwarmSession;
-import dev.trivet.installer.commands.RepositorySetup;
-import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.restore.RecoverySecrets;
+import dev.trivet.localio.ContainerFiles;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,8 +69,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       if (removes) {
         setup.remove();
       } else if (!keepsService()) {
-        ServiceCommand command =
-            command(new ServiceCommands(repo, accessKey, output), session);
+        ServiceCommand command = command(new ServiceCommands(repo, accessKey, output), session);
         setup.start(command.arguments(), command.files());
       }
       file = removes ? null : writeRecoveryFile(session);

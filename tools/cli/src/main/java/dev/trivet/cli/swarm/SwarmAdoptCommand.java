@@ -1,16 +1,16 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeExport;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.adopt.Adoption;
 import dev.trivet.installer.adopt.Archives;
 import dev.trivet.installer.compose.ComposeProject;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

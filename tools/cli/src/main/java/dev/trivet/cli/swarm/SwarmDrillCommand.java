@@ -1,9 +1,9 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.drill.Drill;
 import java.util.List;
 import java.util.concurrent.Callable;

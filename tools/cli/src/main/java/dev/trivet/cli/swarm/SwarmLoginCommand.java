@@ -1,9 +1,9 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.installer.commands.ManagerLogin;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

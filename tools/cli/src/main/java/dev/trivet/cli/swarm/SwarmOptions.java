@@ -1,17 +1,17 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.Account;
-import dev.trivet.installer.deployment.Steps;
-import dev.trivet.installer.deployment.SwarmSession;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.cli.output.Output;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.deployment.Account;
+import dev.trivet.installer.deployment.Steps;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;

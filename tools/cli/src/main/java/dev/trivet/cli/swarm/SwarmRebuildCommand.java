@@ -1,13 +1,13 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.backup.RevisionBump;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.proto.definitions.RecoveryFile;
-import dev.trivet.installer.commands.Installation;
 import dev.trivet.docker.http.Json;
+import dev.trivet.installer.commands.Installation;
+import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.stack.StackFiles;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;

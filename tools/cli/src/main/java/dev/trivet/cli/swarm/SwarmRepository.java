@@ -2,15 +2,15 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.backup.RepositoryOptions;
+import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.backup.TerminalProgress;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.SwarmSession;
-import dev.trivet.installer.commands.ScheduledRepository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,12 +2,12 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.restore.ServiceRestore;
+import dev.trivet.proto.log.VolumeRecord;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

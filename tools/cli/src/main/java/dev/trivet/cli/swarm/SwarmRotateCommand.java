@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.installer.commands.CertificateRotation;
 import dev.trivet.docker.http.Json;
+import dev.trivet.installer.commands.CertificateRotation;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

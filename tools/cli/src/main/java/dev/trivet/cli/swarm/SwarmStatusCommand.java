@@ -1,13 +1,13 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.services.ServicesCheck;
-import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.commands.StatusReport;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.services.ServicesCheck;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

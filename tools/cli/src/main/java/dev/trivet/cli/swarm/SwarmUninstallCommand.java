@@ -1,10 +1,10 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.Removal;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -7,12 +7,12 @@ import com.google.common.net.HostAndPort;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.Endpoints;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.metrics.ProcessMetrics;
-import dev.trivet.cli.settings.OfOneCommand;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Option;
 
 /** The option {@code --metrics}, and the HTTP server that it starts. */
-final class MetricsOption implements OfOneCommand {
+final class MetricsOption implements CommandScoped {
   @Option(
       names = "--metrics",
       paramLabel = "HOST:PORT",

@@ -1,13 +1,13 @@
 package dev.trivet.cli.volume;
 
+import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.internal.input.RootOptions;
 import dev.trivet.proto.files.RootDirectory;
-import dev.trivet.cli.settings.OfOneCommand;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The owner and mode of a new volume's root directory. */
-final class RootDirectoryOptions implements OfOneCommand {
+final class RootDirectoryOptions implements CommandScoped {
   @Option(
       names = "--uid",
       paramLabel = "ID",

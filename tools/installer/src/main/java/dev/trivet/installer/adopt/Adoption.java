@@ -1,7 +1,5 @@
 package dev.trivet.installer.adopt;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.DockerApi;
@@ -9,13 +7,15 @@ import dev.trivet.docker.model.DockerNetwork;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.compose.ComposeProject;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.deployment.Users;
-import dev.trivet.installer.compose.ComposeProject;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,7 +112,7 @@ public final class Adoption {
     return RunLock.hold(
         file.stack(),
         () -> {
-          new WayBack(session, source, file)
+          new AdoptionUndo(session, source, file)
               .run(
                   user,
                   steps -> {
@@ -157,14 +157,14 @@ public final class Adoption {
   }
 
   private Result run(Archives archives, User user) {
-    Optional<Checkpoint> earlier = Checkpoint.read(daemon, stack, origin());
+    Optional<AdoptionState> earlier = AdoptionState.read(daemon, stack, origin());
     List<Container> containers = old.find();
     Result result =
         new Result(
             stack,
             file.path(),
             file.deployCommand(),
-            List.of(new WayBack(session, source, file).command()));
+            List.of(new AdoptionUndo(session, source, file).command()));
     if (earlier.isPresent() && isDeployed(earlier.get())) {
       if (!project.isStack()) {
         requireCurrentCopy(earlier.get(), containers);
@@ -194,7 +194,7 @@ public final class Adoption {
     try (ClusterConnection cluster = connect(session, deployment);
         NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
       String owner = cluster.logIn() ? driverUser() : "";
-      Checkpoint checkpoint = claimVolumes(plan, earlier, jobs, volumes);
+      AdoptionState checkpoint = claimVolumes(plan, earlier, jobs, volumes);
       volumes.requireRoom(plan.volumes(), cluster.client().cluster().status().getSpace());
       String tried = tryInSwarm(earlier);
       if (!progress.isDryRun()) {
@@ -219,18 +219,19 @@ public final class Adoption {
   }
 
   /** Returns the document that swarm has accepted. */
-  private String tryInSwarm(Optional<Checkpoint> earlier) {
+  private String tryInSwarm(Optional<AdoptionState> earlier) {
     String document = file.read().toString();
     progress.say("let the swarm check the stack");
-    Trial.run(
+    StackDryRun.run(
         session,
         file,
-        project.isStack() || earlier.filter(Checkpoint::mayBeInUse).isPresent(),
+        project.isStack() || earlier.filter(AdoptionState::mayBeInUse).isPresent(),
         environmentOf(session));
     return document;
   }
 
-  private void saveOldSettings(Plan plan, Checkpoint checkpoint, Optional<Checkpoint> earlier) {
+  private void saveOldSettings(
+      Plan plan, AdoptionState checkpoint, Optional<AdoptionState> earlier) {
     List<Container> stopped = old.toStop(plan, old.find());
     OldSettings now =
         project.isStack()
@@ -244,12 +245,12 @@ public final class Adoption {
     file.save(earlier.flatMap(_ -> file.readOldSettings(origin())).map(now::resuming).orElse(now));
   }
 
-  private void move(Plan plan, Checkpoint checkpoint, NewVolumes volumes, String owner) {
+  private void move(Plan plan, AdoptionState checkpoint, NewVolumes volumes, String owner) {
     if (checkpoint.mayBeInUse()) {
       plan.volumes().forEach(volumes::requireUnused);
     }
     // The volumes now hold nothing of the stack's.
-    new Checkpoint(checkpoint.origin(), checkpoint.volumes(), checkpoint.jobs(), false, Set.of())
+    new AdoptionState(checkpoint.origin(), checkpoint.volumes(), checkpoint.jobs(), false, Set.of())
         .write(daemon, stack);
     plan.volumes().forEach(volumes::copy);
     // This pass takes what has changed during the long first one.
@@ -258,7 +259,7 @@ public final class Adoption {
     List<Container> stopped = old.find();
     plan.volumes().forEach(volume -> volumes.finish(volume, owner));
     failOn(old.otherWriters(plan, List.of()));
-    Checkpoint copied = checkpoint.inUse(stopped);
+    AdoptionState copied = checkpoint.inUse(stopped);
     failOn(
         old.find().stream()
             .filter(each -> !project.isStack() && copied.hasRunSinceTheCopy(each))
@@ -269,7 +270,7 @@ public final class Adoption {
   }
 
   /** Once the containers are stopped, only the checkpoint tells. */
-  private Set<String> findJobs(Optional<Checkpoint> earlier, List<Container> containers) {
+  private Set<String> findJobs(Optional<AdoptionState> earlier, List<Container> containers) {
     List<String> named =
         Stream.concat(request.jobs().stream(), request.notJobs().stream()).toList();
     failOn(
@@ -278,7 +279,8 @@ public final class Adoption {
             .map(name -> "it has no service " + name)
             .toList());
     Set<String> jobs =
-        new HashSet<>(earlier.map(Checkpoint::jobs).orElseGet(() -> Jobs.endedAmong(containers)));
+        new HashSet<>(
+            earlier.map(AdoptionState::jobs).orElseGet(() -> Jobs.endedAmong(containers)));
     jobs.addAll(request.jobs());
     jobs.removeAll(request.notJobs());
     if (earlier.isEmpty()) {
@@ -293,7 +295,7 @@ public final class Adoption {
     return jobs;
   }
 
-  private void requireCurrentCopy(Checkpoint checkpoint, List<Container> containers) {
+  private void requireCurrentCopy(AdoptionState checkpoint, List<Container> containers) {
     List<String> names =
         containers.stream().filter(checkpoint::hasRunSinceTheCopy).map(Container::name).toList();
     if (!names.isEmpty()) {
@@ -302,12 +304,12 @@ public final class Adoption {
           %s has run since the copy, so the old data and the stack's may each have writes that the other lacks. Choose one:
             to keep the old data, run this command with --undo, and then without
             to keep the stack's data, stop the old containers and run 'docker config rm %s'"""
-              .formatted(String.join(", ", names), Checkpoint.nameOf(stack)));
+              .formatted(String.join(", ", names), AdoptionState.nameOf(stack)));
     }
   }
 
   private String origin() {
-    return Checkpoint.originOf(source, nodeId);
+    return AdoptionState.originOf(source, nodeId);
   }
 
   private static void checkName(String stack) {
@@ -321,7 +323,7 @@ public final class Adoption {
     }
   }
 
-  private boolean isDeployed(Checkpoint checkpoint) {
+  private boolean isDeployed(AdoptionState checkpoint) {
     return checkpoint.mayBeInUse()
         && OldContainers.servicesOf(session, stack).stream()
             .flatMap(service -> service.container().mounts().stream())
@@ -469,9 +471,9 @@ public final class Adoption {
   }
 
   /** Returns the checkpoint to write before anything changes. */
-  private Checkpoint claimVolumes(
-      Plan plan, Optional<Checkpoint> earlier, Set<String> jobs, NewVolumes volumes) {
-    Set<String> claimed = new HashSet<>(earlier.map(Checkpoint::volumes).orElse(Set.of()));
+  private AdoptionState claimVolumes(
+      Plan plan, Optional<AdoptionState> earlier, Set<String> jobs, NewVolumes volumes) {
+    Set<String> claimed = new HashSet<>(earlier.map(AdoptionState::volumes).orElse(Set.of()));
     List<String> existing =
         plan.volumes().stream().map(Plan.Volume::name).filter(volumes::exists).toList();
     failOn(
@@ -483,7 +485,7 @@ public final class Adoption {
                         .formatted(name))
             .toList());
     plan.volumes().forEach(volume -> claimed.add(volume.name()));
-    return new Checkpoint(
+    return new AdoptionState(
         origin(),
         claimed,
         jobs,
@@ -512,6 +514,6 @@ public final class Adoption {
     progress.change("deploy the stack " + stack, () -> file.deploy(environmentOf(session)));
     progress.await("the services run", new Rollout(session, stack, _ -> true)::problems);
     OldContainers.removeHolders(daemon, project.name());
-    Checkpoint.remove(daemon, stack);
+    AdoptionState.remove(daemon, stack);
   }
 }

@@ -1,7 +1,7 @@
 package dev.trivet.installer.adopt;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.util.List;

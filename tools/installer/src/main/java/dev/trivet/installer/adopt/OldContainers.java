@@ -8,8 +8,8 @@ import dev.trivet.docker.model.MountPoint;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
-import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.compose.ComposeProject;
+import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -241,7 +241,7 @@ final class OldContainers {
   }
 
   private void hold(Container task) {
-    String name = Checkpoint.nameOf(project.name()) + "." + task.service();
+    String name = AdoptionState.nameOf(project.name()) + "." + task.service();
     daemon.delete("/containers/" + name);
     daemon.post(
         "/containers/create?name=" + name,

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * What an adoption changes, as it was before. It is saved beside the stack file before the first
  * change, so the way back depends neither on the project's files nor on the shell's variables.
  *
- * @param origin see {@link Checkpoint}
+ * @param origin see {@link AdoptionState}
  * @param volumes those that the adoption creates
  * @param starts for a Compose project, its services in the order of their start
  * @param specs for a stack, the specs of its services, by their names
@@ -53,7 +53,7 @@ record OldSettings(
    * @param stopped its containers, in the order of their stop
    */
   static OldSettings ofProject(
-      Checkpoint checkpoint, ComposeProject project, List<Container> stopped) {
+      AdoptionState checkpoint, ComposeProject project, List<Container> stopped) {
     Map<String, Start> starts = new LinkedHashMap<>();
     for (Container container : stopped.reversed()) {
       String service = container.service();
@@ -83,7 +83,7 @@ record OldSettings(
    * @param nodeId this server; empty if the swarm has no other
    */
   static OldSettings ofStack(
-      Checkpoint checkpoint,
+      AdoptionState checkpoint,
       String stack,
       List<ServiceSpec> specs,
       List<Container> stopped,

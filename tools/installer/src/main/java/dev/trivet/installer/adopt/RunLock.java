@@ -13,7 +13,8 @@ final class RunLock {
   private RunLock() {}
 
   static <T> T hold(String stack, Supplier<T> run) {
-    Path file = Path.of(System.getProperty("java.io.tmpdir"), Checkpoint.nameOf(stack) + ".lock");
+    Path file =
+        Path.of(System.getProperty("java.io.tmpdir"), AdoptionState.nameOf(stack) + ".lock");
     try (FileChannel channel =
         FileChannel.open(
             file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {

@@ -1,11 +1,11 @@
 package dev.trivet.installer.adopt;
 
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.HostPaths;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountPoint;
-import dev.trivet.installer.deployment.Deployment;
+import dev.trivet.docker.swarm.HostPaths;
 import dev.trivet.installer.compose.ComposeProject;
+import dev.trivet.installer.deployment.Deployment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

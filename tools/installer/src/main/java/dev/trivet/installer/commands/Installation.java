@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.accesskeys.AccessKey;
-import dev.trivet.proto.definitions.RecoveryFile;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
@@ -26,6 +24,8 @@ import dev.trivet.installer.deployment.Users;
 import dev.trivet.installer.pki.CertificateAuthority;
 import dev.trivet.installer.pki.Pem;
 import dev.trivet.installer.stack.StackFiles;
+import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -91,7 +91,11 @@ public final class Installation {
 
   /** A new cluster gets the secret and the CA of the file, as far as it has them. */
   public Installation(
-      SwarmSession session, StackFiles files, Request request, int s3Port, RecoveryFile predecessor) {
+      SwarmSession session,
+      StackFiles files,
+      Request request,
+      int s3Port,
+      RecoveryFile predecessor) {
     this.predecessor = predecessor;
     this.wantedS3Port = s3Port;
     this.session = session;

@@ -1,13 +1,11 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
@@ -18,6 +16,8 @@ import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.deployment.SwarmSetup;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

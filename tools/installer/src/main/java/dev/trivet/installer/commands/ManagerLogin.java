@@ -1,7 +1,7 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.Account;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.ClusterConnection;

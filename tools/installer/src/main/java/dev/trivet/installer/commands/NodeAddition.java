@@ -1,10 +1,9 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.DataDirectory;
@@ -22,6 +21,7 @@ import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.deployment.SwarmSetup;
 import dev.trivet.installer.pki.CertificateAuthority;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

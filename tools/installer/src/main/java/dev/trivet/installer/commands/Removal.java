@@ -1,14 +1,14 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.DataDirectory;
 import dev.trivet.installer.deployment.DataDisk;
 import dev.trivet.installer.deployment.Deployment;

@@ -1,11 +1,10 @@
 package dev.trivet.installer.commands;
 
 import dev.trivet.client.Access;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
@@ -15,6 +14,7 @@ import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.installer.deployment.Secrets;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

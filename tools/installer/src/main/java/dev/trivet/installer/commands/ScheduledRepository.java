@@ -1,11 +1,11 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.proto.definitions.RecoveryFile;
 import dev.trivet.docker.model.Service;
 import dev.trivet.installer.deployment.Image;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.installer.deployment.SecretReader;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

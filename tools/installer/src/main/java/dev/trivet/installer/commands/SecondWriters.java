@@ -1,9 +1,9 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.log.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,11 +1,9 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
@@ -13,7 +11,7 @@ import dev.trivet.installer.deployment.DataDirectory;
 import dev.trivet.installer.deployment.DataDisk;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Drivers;
-import dev.trivet.installer.deployment.Fetches;
+import dev.trivet.installer.deployment.FetchStatus;
 import dev.trivet.installer.deployment.HelperTask;
 import dev.trivet.installer.deployment.HostPrograms;
 import dev.trivet.installer.deployment.Image;
@@ -27,6 +25,8 @@ import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.deployment.SwarmSetup;
 import dev.trivet.installer.pki.CertificateAuthority;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -219,7 +219,7 @@ public final class ServerReplacement {
   /** Each round takes the next step that the status calls for, so an interrupted run continues. */
   private void addMember(Deployment deployment, ClusterConnection cluster, Nodes nodes) {
     Supplier<List<String>> running = nodes.watch(number);
-    Fetches fetches = new Fetches(List.of(number));
+    FetchStatus fetches = new FetchStatus(List.of(number));
     progress.await(
         member + " has joined",
         () -> {

@@ -1,9 +1,9 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.docker.swarm.SwarmSurvey;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
+import dev.trivet.docker.swarm.SwarmSurvey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,14 +1,11 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.proto.services.ServicesCheck;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.DataDirectory;
@@ -20,6 +17,9 @@ import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.deployment.ServerCheck;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
+import dev.trivet.proto.services.ServicesCheck;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;

@@ -1,8 +1,9 @@
 /**
- * The operations of {@code trivet swarm}: {@link dev.trivet.installer.commands.Installation}, {@link
- * dev.trivet.installer.commands.Upgrade}, {@link dev.trivet.installer.commands.ServerReplacement}, {@link
- * dev.trivet.installer.commands.CertificateRotation}, {@link dev.trivet.installer.commands.Removal} and {@link
- * dev.trivet.installer.commands.StatusReport}. Start reading at the first.
+ * The operations of {@code trivet swarm}: {@link dev.trivet.installer.commands.Installation},
+ * {@link dev.trivet.installer.commands.Upgrade}, {@link
+ * dev.trivet.installer.commands.ServerReplacement}, {@link
+ * dev.trivet.installer.commands.CertificateRotation}, {@link dev.trivet.installer.commands.Removal}
+ * and {@link dev.trivet.installer.commands.StatusReport}. Start reading at the first.
  *
  * <p>The swarm holds all state, including the CA's key and root's password, which are secrets. Each
  * operation reads what exists ({@code Deployment}) and does what is missing. So it can be

@@ -1,12 +1,12 @@
 package dev.trivet.installer.deployment;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.SshTunnel;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.pki.Pem;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

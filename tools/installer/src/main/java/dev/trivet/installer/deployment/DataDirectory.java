@@ -1,6 +1,5 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.ContainerSpec;
 import dev.trivet.docker.model.MountSpec;
@@ -8,6 +7,7 @@ import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.stack.Stack;
 import java.util.List;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.ContainerSpec;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.stack.StackFiles;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.TrivetException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

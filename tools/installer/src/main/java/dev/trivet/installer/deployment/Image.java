@@ -1,12 +1,12 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.DockerImage;
 import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

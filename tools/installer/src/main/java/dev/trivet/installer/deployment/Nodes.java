@@ -1,12 +1,12 @@
 package dev.trivet.installer.deployment;
 
+import dev.trivet.docker.model.Service;
+import dev.trivet.docker.model.ServiceEditor;
+import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
-import dev.trivet.docker.model.Service;
-import dev.trivet.docker.model.ServiceEditor;
-import dev.trivet.docker.model.Task;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class Nodes {
   /** Waits until these nodes hold everything that is committed now. */
   public void awaitHealthy(List<Integer> numbers) {
     long[] index = {0};
-    Fetches fetches = new Fetches(numbers);
+    FetchStatus fetches = new FetchStatus(numbers);
     String names = numbers.stream().map(Deployment::memberName).collect(Collectors.joining(", "));
     session
         .progress()

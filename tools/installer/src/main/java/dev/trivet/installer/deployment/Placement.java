@@ -1,8 +1,8 @@
 package dev.trivet.installer.deployment;
 
+import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.docker.model.SwarmNode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,11 +1,11 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.model.DockerInfo;
 import dev.trivet.docker.model.Platform;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,5 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.MountSpec;
@@ -8,6 +7,7 @@ import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.TaskSpec;
+import dev.trivet.errors.ErrorCode;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package dev.trivet.installer.deployment;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.ErrorCode;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;

@@ -1,9 +1,9 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.stack.Stack;
 import dev.trivet.installer.stack.StackFiles;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.SwarmSettings;
+import dev.trivet.errors.ErrorCode;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.trivet.installer.deployment;
 
 import dev.trivet.client.Access;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.common.DriverRole;
 import dev.trivet.common.StorageRoles;
+import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
-import dev.trivet.docker.model.Service;
 import java.util.ArrayList;
 import java.util.List;
 

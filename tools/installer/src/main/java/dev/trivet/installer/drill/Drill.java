@@ -2,9 +2,6 @@ package dev.trivet.installer.drill;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.services.Footprint;
 import dev.trivet.docker.model.DockerImage;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountSpec;
@@ -15,9 +12,12 @@ import dev.trivet.docker.moves.Decision;
 import dev.trivet.docker.moves.EvictionRule;
 import dev.trivet.docker.moves.LocalData;
 import dev.trivet.docker.moves.SwarmView;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.commands.SpareServices;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
-import dev.trivet.installer.commands.SpareServices;
+import dev.trivet.proto.services.Footprint;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,15 +1,15 @@
 package dev.trivet.installer.drill;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.RollbackTarget;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
+import dev.trivet.docker.swarm.RollbackTarget;
+import dev.trivet.errors.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.trivet.installer.drill;
 
+import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.docker.model.SwarmNode;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;

@@ -1,16 +1,16 @@
 package dev.trivet.installer.restore;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.definitions.RecoveryFile;
-import dev.trivet.proto.definitions.SavedSwarm;
 import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Image;
 import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.SecretReader;
 import dev.trivet.installer.deployment.Secrets;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.definitions.RecoveryFile;
+import dev.trivet.proto.definitions.SavedSwarm;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,13 +1,8 @@
 package dev.trivet.installer.restore;
 
 import com.google.common.net.InetAddresses;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.definitions.DockerObject;
-import dev.trivet.proto.definitions.SavedService;
-import dev.trivet.proto.definitions.SavedSwarm;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.Subnets;
 import dev.trivet.docker.model.ContainerSpec;
 import dev.trivet.docker.model.DockerNetwork;
 import dev.trivet.docker.model.Service;
@@ -15,8 +10,13 @@ import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmNode;
-import dev.trivet.installer.deployment.Steps;
+import dev.trivet.docker.swarm.Subnets;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.adopt.Jobs;
+import dev.trivet.installer.deployment.Steps;
+import dev.trivet.proto.definitions.DockerObject;
+import dev.trivet.proto.definitions.SavedService;
+import dev.trivet.proto.definitions.SavedSwarm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

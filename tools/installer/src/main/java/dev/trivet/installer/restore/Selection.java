@@ -1,10 +1,10 @@
 package dev.trivet.installer.restore;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceSpec;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.Deployment;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     known.addAll(wanted);
     services.forEach(
         service ->
-            Hold.checkpointOf(service)
+            ServiceSuspension.checkpointOf(service)
                 .ifPresent(checkpoint -> known.addAll(checkpoint.fields("volumes").keySet())));
     List<Service> named = named(services, target);
     SortedSet<String> volumes = new TreeSet<>();

@@ -1,17 +1,17 @@
 package dev.trivet.installer.restore;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.Steps;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.volumes.VolumeSnapshot;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -96,7 +96,8 @@ public final class ServiceRestore {
 
   /** Whether it is a job that has run to its end, and would run again on the restored data. */
   private boolean hasCompleted(Service service) {
-    if (service.spec().task().restartsAfterSuccess() || Hold.checkpointOf(service).isPresent()) {
+    if (service.spec().task().restartsAfterSuccess()
+        || ServiceSuspension.checkpointOf(service).isPresent()) {
       return false;
     }
     List<Task> tasks = swarm.tasks(service);
@@ -128,7 +129,7 @@ public final class ServiceRestore {
     if (source instanceof Backup backup && !isInPlace()) {
       volumes.forEach(volume -> stage(volume, backup, checkpoint));
     }
-    boolean mayStart = users.stream().allMatch(s -> Hold.checkpointOf(s).isEmpty());
+    boolean mayStart = users.stream().allMatch(s -> ServiceSuspension.checkpointOf(s).isEmpty());
     try {
       stop(checkpoint);
       mayStart = false;
@@ -174,7 +175,8 @@ public final class ServiceRestore {
 
   /** The checkpoint of the same request, if none of the services has run since. */
   private Optional<Json> interrupted() {
-    List<Optional<Json>> found = users.stream().map(Hold::checkpointOf).distinct().toList();
+    List<Optional<Json>> found =
+        users.stream().map(ServiceSuspension::checkpointOf).distinct().toList();
     return found.size() == 1
         ? found.getFirst().filter(checkpoint -> checkpoint.text("request").equals(request()))
         : Optional.empty();
@@ -268,7 +270,8 @@ public final class ServiceRestore {
   private void stop(Json checkpoint) {
     progress.say("if the command is interrupted from now on, run it again");
     for (Service service : users) {
-      progress.change("stop " + service.name(), () -> Hold.stop(swarm, service, checkpoint));
+      progress.change(
+          "stop " + service.name(), () -> ServiceSuspension.stop(swarm, service, checkpoint));
     }
     progress.await("nothing uses the volumes", this::remainingUsers);
   }
@@ -338,7 +341,7 @@ public final class ServiceRestore {
       progress.await(
           service.name() + " has its replicas back",
           () -> {
-            Hold.release(swarm, service);
+            ServiceSuspension.release(swarm, service);
             return List.of();
           });
     }

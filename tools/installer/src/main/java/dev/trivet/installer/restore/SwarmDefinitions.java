@@ -1,13 +1,7 @@
 package dev.trivet.installer.restore;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.proto.definitions.DockerObject;
-import dev.trivet.proto.definitions.SavedService;
-import dev.trivet.proto.definitions.SavedSwarm;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.RollbackTarget;
-import dev.trivet.docker.swarm.SwarmSurvey;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerNetwork;
 import dev.trivet.docker.model.Service;
@@ -16,8 +10,14 @@ import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmConfig;
 import dev.trivet.docker.model.Task;
 import dev.trivet.docker.moves.Replacement;
+import dev.trivet.docker.swarm.RollbackTarget;
+import dev.trivet.docker.swarm.SwarmSurvey;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.drill.Pin;
+import dev.trivet.proto.definitions.DockerObject;
+import dev.trivet.proto.definitions.SavedService;
+import dev.trivet.proto.definitions.SavedSwarm;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -79,7 +79,7 @@ public final class SwarmDefinitions {
 
   private void addService(Service service) {
     ServiceEditor spec = service.spec().edit();
-    Hold.undo(spec);
+    ServiceSuspension.undo(spec);
     Pin.removeFrom(spec);
     spec.removeLabel(RollbackTarget.LABEL);
     spec.replaceNetworks(id -> networkNames.computeIfAbsent(id, this::addNetwork));

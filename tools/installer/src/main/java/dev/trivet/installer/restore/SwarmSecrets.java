@@ -2,8 +2,6 @@ package dev.trivet.installer.restore;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.proto.definitions.DockerObject;
-import dev.trivet.proto.definitions.SavedSwarm;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.deployment.Deployment;
@@ -12,6 +10,8 @@ import dev.trivet.installer.deployment.SecretReader;
 import dev.trivet.installer.deployment.Secrets;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.definitions.DockerObject;
+import dev.trivet.proto.definitions.SavedSwarm;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package dev.trivet.installer.stack;
 
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durations;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.Service;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

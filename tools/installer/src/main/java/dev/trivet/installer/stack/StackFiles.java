@@ -1,7 +1,7 @@
 package dev.trivet.installer.stack;
 
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

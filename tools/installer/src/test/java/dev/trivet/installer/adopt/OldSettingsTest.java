@@ -11,8 +11,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class OldSettingsTest {
-  private static final Checkpoint CHECKPOINT =
-      new Checkpoint("here", Set.of("wiki-data"), Set.of(), false, Set.of());
+  private static final AdoptionState CHECKPOINT =
+      new AdoptionState("here", Set.of("wiki-data"), Set.of(), false, Set.of());
 
   @Test
   void aServiceGoesBackToTheServerOfItsData() {

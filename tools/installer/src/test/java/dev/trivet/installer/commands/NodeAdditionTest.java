@@ -3,8 +3,6 @@ package dev.trivet.installer.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.Service;
@@ -14,6 +12,8 @@ import dev.trivet.installer.deployment.DataDirectory;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.stack.StackFiles;
+import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.api.MemberStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

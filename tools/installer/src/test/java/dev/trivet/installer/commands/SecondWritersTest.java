@@ -2,10 +2,10 @@ package dev.trivet.installer.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.Service;
+import dev.trivet.proto.log.VolumeRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,12 +2,12 @@ package dev.trivet.installer.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.services.ServiceCheck;
-import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.moves.SwarmView;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.proto.services.ServiceCheck;
+import dev.trivet.proto.services.ServicesCheck;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -8,9 +8,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that carries {@link dev.trivet.frames.SessionFrames}. Any thread may send
- * or close; one receives. A method that throws {@link dev.trivet.errors.TrivetException} has closed
- * the connection.
+ * A connection that carries {@link dev.trivet.frames.SessionFrames}. Any thread may send or close;
+ * one receives. A method that throws {@link dev.trivet.errors.TrivetException} has closed the
+ * connection.
  */
 public interface Messages extends AutoCloseable {
   /** Never blocks. */

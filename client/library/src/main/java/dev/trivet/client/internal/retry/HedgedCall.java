@@ -60,10 +60,10 @@ final class HedgedCall<A> {
     synchronized (this) {
       underWay++;
     }
-    CompletableFuture<A> answer = call.apply(limit);
-    var unused = result.whenComplete((ignored, ignoredFailure) -> answer.cancel(false));
+    CompletableFuture<A> response = call.apply(limit);
+    var unused = result.whenComplete((ignored, ignoredFailure) -> response.cancel(false));
     var unusedStage =
-        answer.whenComplete(
+        response.whenComplete(
             (value, failure) -> {
               if (failure == null) {
                 result.complete(value);

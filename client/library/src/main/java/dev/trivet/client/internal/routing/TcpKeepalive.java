@@ -14,7 +14,7 @@ import java.time.Duration;
  */
 public final class TcpKeepalive {
   /** A connection is closed if sent data stays unacknowledged for this long. */
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** The idle time before the first probe, and the interval between probes. */
   private static final Duration SILENCE = Duration.ofSeconds(1);
@@ -29,6 +29,6 @@ public final class TcpKeepalive {
     return channel
         .withOption(EpollChannelOption.TCP_KEEPIDLE, seconds)
         .withOption(EpollChannelOption.TCP_KEEPINTVL, seconds)
-        .withOption(EpollChannelOption.TCP_USER_TIMEOUT, (int) PATIENCE.toMillis());
+        .withOption(EpollChannelOption.TCP_USER_TIMEOUT, (int) TIMEOUT.toMillis());
   }
 }

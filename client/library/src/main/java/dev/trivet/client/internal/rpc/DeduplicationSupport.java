@@ -13,8 +13,8 @@ public final class DeduplicationSupport {
 
   private volatile boolean isGiven;
 
-  void learn(Metadata answer) {
-    if (!isGiven && "once".equals(answer.get(ONCE))) {
+  void learn(Metadata response) {
+    if (!isGiven && "once".equals(response.get(ONCE))) {
       isGiven = true;
     }
   }

@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class OneCall<A> implements StreamObserver<A> {
   private final RequestSentTracker requestSentTracker = new RequestSentTracker();
   private final boolean isWrite;
-  private final Consumer<A> onAnswer;
+  private final Consumer<A> onResponse;
   private final Consumer<TrivetException> onError;
-  private @Nullable A answer;
+  private @Nullable A response;
 
-  private OneCall(boolean isWrite, Consumer<A> onAnswer, Consumer<TrivetException> onError) {
+  private OneCall(boolean isWrite, Consumer<A> onResponse, Consumer<TrivetException> onError) {
     this.isWrite = isWrite;
-    this.onAnswer = onAnswer;
+    this.onResponse = onResponse;
     this.onError = onError;
   }
 
@@ -40,9 +40,9 @@ public final class OneCall<A> implements StreamObserver<A> {
       boolean isWrite,
       Deadline deadline,
       @Nullable ByteString number,
-      Consumer<A> onAnswer,
+      Consumer<A> onResponse,
       Consumer<TrivetException> onError) {
-    OneCall<A> observer = new OneCall<>(isWrite, onAnswer, onError);
+    OneCall<A> observer = new OneCall<>(isWrite, onResponse, onError);
     CallOptions options =
         CallOptions.DEFAULT
             .withDeadline(deadline)
@@ -55,7 +55,7 @@ public final class OneCall<A> implements StreamObserver<A> {
 
   @Override
   public void onNext(A value) {
-    answer = value;
+    response = value;
   }
 
   @Override
@@ -74,11 +74,11 @@ public final class OneCall<A> implements StreamObserver<A> {
 
   @Override
   public void onCompleted() {
-    A value = answer;
+    A value = response;
     if (value == null) {
       onError.accept(ErrorCode.INTERNAL.exception("a node closed the call without a response"));
     } else {
-      onAnswer.accept(value);
+      onResponse.accept(value);
     }
   }
 }

@@ -56,9 +56,9 @@ public final class StatusMapper {
         }
       }
     }
-    Optional<ErrorCode> refusal = refusalIn(text);
-    if (refusal.isPresent()) {
-      return refusal.get().exception(explained(text), failure);
+    Optional<ErrorCode> rejection = refusalIn(text);
+    if (rejection.isPresent()) {
+      return rejection.get().exception(explained(text), failure);
     }
     Status.Code status =
         isConnectionLost(failure.getStatus())

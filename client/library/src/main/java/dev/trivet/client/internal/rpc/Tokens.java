@@ -91,11 +91,11 @@ public final class Tokens {
   /**
    * Drops a rejected token, so that the next call fetches another, unless it was already replaced.
    */
-  synchronized void drop(Token refused) {
+  synchronized void drop(Token rejected) {
     CompletableFuture<Token> known = latest;
     if (known != null
         && known.state() == Future.State.SUCCESS
-        && known.resultNow().equals(refused)) {
+        && known.resultNow().equals(rejected)) {
       latest = null;
     }
   }

@@ -117,7 +117,7 @@ public final class SessionRetries {
     int roundsLeft = isMutation && mode == Mode.WAIT ? MUTATION_ROUNDS : 1;
     long since = nanoTime.getAsLong();
     long pauseMillis = FIRST_PAUSE_MILLIS;
-    boolean isUnanswered = false;
+    boolean lacksResponse = false;
     while (true) {
       requireLive();
       TrivetException error;
@@ -136,7 +136,7 @@ public final class SessionRetries {
       }
 
       requireRetriable(error, isMutation);
-      isUnanswered |= error.code().effect() == Effect.UNKNOWN;
+      lacksResponse |= error.code().effect() == Effect.UNKNOWN;
       if (waitsOut(error.code())) {
         since = nanoTime.getAsLong();
       } else if (error.code() == ErrorCode.INTERNAL || patienceLeft(since).isNegative()) {
@@ -148,7 +148,7 @@ public final class SessionRetries {
         listener.givenUp(method, error);
         // The last attempt is not conclusive: an earlier one may have been applied.
         ErrorCode unanswered = isMutation ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.UNREACHABLE;
-        throw isUnanswered
+        throw lacksResponse
             ? unanswered.exception(method + " got no response: " + error.getMessage(), error)
             : error;
       }

@@ -86,7 +86,7 @@ record Location(
   }
 
   /** The file that a path without dots and followed links names; null unless all is cached. */
-  static @Nullable Attributes cached(Core core, String path, boolean followsLast) {
+  static @Nullable Attributes cached(MountedSession core, String path, boolean followsLast) {
     Attributes found = null;
     for (String next : NAMES.split(path)) {
       if (found != null && !Modes.isDirectory(found)) {

@@ -38,7 +38,7 @@ final class Session {
     private static final long serialVersionUID = 1;
   }
 
-  final Core core;
+  final MountedSession core;
   final BlockCache blocks;
   final Watches watches;
 
@@ -55,7 +55,8 @@ final class Session {
   /** So many stripes that unrelated inodes do not share one. Only those in use take memory. */
   private final Striped<Lock> inodeLocks = Striped.lazyWeakLock(1 << 30);
 
-  private Session(Core core, BlockCache blocks, Watches watches, Duration timeout, Losses losses) {
+  private Session(
+      MountedSession core, BlockCache blocks, Watches watches, Duration timeout, Losses losses) {
     this.core = core;
     this.blocks = blocks;
     this.watches = watches;
@@ -71,7 +72,7 @@ final class Session {
     Long inUseNanos = null;
     while (true) {
       try {
-        Core core = attach(client, name, settings, blocks, watches);
+        MountedSession core = attach(client, name, settings, blocks, watches);
         return new Session(core, blocks, watches, settings.timeout(), losses);
       } catch (TrivetException e) {
         inUseNanos = inUseNanos == null ? System.nanoTime() : inUseNanos;
@@ -84,14 +85,14 @@ final class Session {
     }
   }
 
-  private static Core attach(
+  private static MountedSession attach(
       TrivetClient client, String name, VolumeSettings settings, BlockCache blocks, Watches watches)
       throws IOException {
     AtomicReference<@Nullable TrivetException> last = new AtomicReference<>();
-    Calls.Task<Core> task =
+    Calls.Task<MountedSession> task =
         isAbandoned ->
-            Core.start(
-                Core.attach(
+            MountedSession.start(
+                MountedSession.attach(
                     client,
                     name,
                     settings.holder(),
@@ -102,7 +103,7 @@ final class Session {
                 blocks,
                 watches);
     try {
-      return new Calls().run(Calls.Kind.QUERY, settings.timeout(), task, Core::close);
+      return new Calls().run(Calls.Kind.QUERY, settings.timeout(), task, MountedSession::close);
     } catch (TrivetException e) {
       TrivetException reason = last.get();
       throw e.code() == ErrorCode.DEADLINE_EXCEEDED && reason != null

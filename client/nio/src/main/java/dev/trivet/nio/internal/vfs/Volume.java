@@ -61,7 +61,7 @@ public final class Volume {
 
   /** Equal for all that have the same shared volume open. */
   public Object identity() {
-    Core core = session().core;
+    MountedSession core = session().core;
     return core.session().isShared() ? core.identity() : this;
   }
 

@@ -1,13 +1,13 @@
 package dev.trivet.driver.csi.controller;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.driver.csi.pods.Fence;
 import dev.trivet.driver.csi.kubernetes.KubernetesApi;
 import dev.trivet.driver.csi.kubernetes.LeaderElection;
 import dev.trivet.driver.csi.kubernetes.Reconciler;
 import dev.trivet.driver.csi.kubernetes.Reconcilers;
 import dev.trivet.driver.csi.pods.DeadMountRepair;
 import dev.trivet.driver.csi.pods.Failover;
+import dev.trivet.driver.csi.pods.Fence;
 import dev.trivet.driver.csi.pods.Heartbeats;
 import dev.trivet.driver.csi.services.ControllerService;
 import java.util.ArrayList;

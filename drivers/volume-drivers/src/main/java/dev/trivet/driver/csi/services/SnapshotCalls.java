@@ -2,9 +2,9 @@ package dev.trivet.driver.csi.services;
 
 import com.google.protobuf.util.Timestamps;
 import dev.trivet.client.Volumes;
+import dev.trivet.driver.docker.DriverCore;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.DriverCore;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.proto.csi.CreateSnapshotRequest;
 import dev.trivet.proto.csi.CreateSnapshotResponse;

@@ -1,10 +1,10 @@
 package dev.trivet.driver.csi.services;
 
+import dev.trivet.driver.docker.DriverCore;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.BindMounts;
 import dev.trivet.mount.kernel.Mounts;
-import dev.trivet.driver.docker.DriverCore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

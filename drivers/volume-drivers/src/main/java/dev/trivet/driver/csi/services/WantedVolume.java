@@ -1,9 +1,9 @@
 package dev.trivet.driver.csi.services;
 
 import dev.trivet.client.Volumes;
+import dev.trivet.driver.docker.DriverOptions;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.DriverOptions;
 import dev.trivet.proto.csi.CapacityRange;
 import dev.trivet.proto.csi.CreateVolumeRequest;
 import dev.trivet.proto.csi.VolumeContentSource;

@@ -43,10 +43,10 @@ record Access(Map<String, String> settings, Map<String, byte[]> files) {
   static Access given(Map<String, String> environment, Path root) throws IOException {
     Map<String, String> settings = new TreeMap<>(environment);
     settings.keySet().removeIf(name -> !name.startsWith(PREFIX));
-    Path folder = root.resolve(FOLDER);
+    Path directory = root.resolve(FOLDER);
     Map<String, byte[]> files = new TreeMap<>();
-    if (Files.isDirectory(folder)) {
-      try (Stream<Path> found = Files.list(folder)) {
+    if (Files.isDirectory(directory)) {
+      try (Stream<Path> found = Files.list(directory)) {
         for (Path file : found.toList()) {
           files.put(file.getFileName().toString(), Files.readAllBytes(file));
         }

@@ -17,8 +17,8 @@ final class Archive {
    * @param root the directory that the archive's paths are relative to
    * @throws IOException if busybox is missing or fails to read a file
    */
-  static byte[] of(Path root, String folder) throws IOException {
-    return tar(List.of("-C", root.toString(), folder));
+  static byte[] of(Path root, String directory) throws IOException {
+    return tar(List.of("-C", root.toString(), directory));
   }
 
   /** Writes an archive to a file, with the targets of symbolic links in their place. */

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
@@ -9,6 +8,7 @@ import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.DockerPlugin;
 import dev.trivet.docker.model.DockerVolume;
+import dev.trivet.errors.TrivetException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

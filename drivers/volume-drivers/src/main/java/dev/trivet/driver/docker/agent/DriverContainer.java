@@ -1,11 +1,11 @@
 package dev.trivet.driver.docker.agent;
 
 import dev.trivet.client.Endpoints;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.VolumePlugin;
-import dev.trivet.driver.docker.failover.Evictions;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.DockerContainer;
+import dev.trivet.driver.docker.VolumePlugin;
+import dev.trivet.driver.docker.failover.Evictions;
+import dev.trivet.errors.TrivetException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.zip.CRC32C;

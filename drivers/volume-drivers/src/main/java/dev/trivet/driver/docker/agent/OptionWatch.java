@@ -1,10 +1,10 @@
 package dev.trivet.driver.docker.agent;
 
-import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.VolumeOptions;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.MountSpec;
+import dev.trivet.driver.docker.VolumeOptions;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;

@@ -2,12 +2,12 @@ package dev.trivet.driver.docker.agent;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.errors.TrivetException;
-import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.RollbackTarget;
 import dev.trivet.docker.model.Service;
+import dev.trivet.docker.swarm.RollbackTarget;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;

@@ -3,12 +3,12 @@ package dev.trivet.driver.docker.agent;
 import static java.util.Objects.requireNonNull;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.driver.docker.failover.Evictions;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.services.ServerReport;
 import dev.trivet.proto.services.ServicesGrpc;
-import dev.trivet.docker.model.ContainerSummary;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,9 +3,9 @@ package dev.trivet.driver.docker.agent;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.DriverRole;
-import dev.trivet.proto.services.ServerReport;
 import dev.trivet.docker.swarm.LocalImages;
 import dev.trivet.docker.swarm.ServerSurvey;
+import dev.trivet.proto.services.ServerReport;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;

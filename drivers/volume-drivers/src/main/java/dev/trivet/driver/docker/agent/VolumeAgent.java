@@ -74,7 +74,7 @@ public final class VolumeAgent {
             arguments[arguments.length - 1],
             Access.given(System.getenv(), Path.of("/")),
             KeeperFiles.ofImage());
-    while (!(agent.look() && exitsWhenReady)) {
+    while (!(agent.reconcile() && exitsWhenReady)) {
       agent.pause();
     }
   }
@@ -97,7 +97,7 @@ public final class VolumeAgent {
    *
    * @return whether the driver and the keeper of this version run, and the driver is announced
    */
-  boolean look() {
+  boolean reconcile() {
     isSettled = false;
     try {
       DriverContainer wanted = new DriverContainer(ownImage(), endpoints, access);

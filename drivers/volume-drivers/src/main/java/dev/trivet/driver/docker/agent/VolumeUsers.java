@@ -1,10 +1,10 @@
 package dev.trivet.driver.docker.agent;
 
-import dev.trivet.driver.docker.VolumeStatus;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountPoint;
+import dev.trivet.driver.docker.VolumeStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;

@@ -1,8 +1,8 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.proto.log.DescribeSession;
 import dev.trivet.proto.log.Workload;
-import dev.trivet.docker.model.ContainerSummary;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.Comparator;

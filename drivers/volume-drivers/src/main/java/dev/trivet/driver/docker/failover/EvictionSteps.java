@@ -2,11 +2,11 @@ package dev.trivet.driver.docker.failover;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.proto.services.Footprint;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.Decision;
 import dev.trivet.docker.moves.EvictionRule;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.proto.services.Footprint;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;

@@ -1,16 +1,16 @@
 package dev.trivet.driver.docker.failover;
 
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.DaemonAddress;
+import dev.trivet.docker.model.DockerApi;
+import dev.trivet.docker.model.DockerInfo;
+import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.services.Footprint;
 import dev.trivet.proto.services.FootprintsRequest;
 import dev.trivet.proto.services.ServicesGrpc;
 import dev.trivet.proto.services.SilenceReport;
-import dev.trivet.docker.http.Daemon;
-import dev.trivet.docker.http.DaemonAddress;
-import dev.trivet.docker.swarm.EvictionLabels;
-import dev.trivet.docker.model.DockerApi;
-import dev.trivet.docker.model.DockerInfo;
-import dev.trivet.docker.model.SwarmNode;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -64,7 +64,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   private final Channel cluster;
   private final Duration limit;
   private final LongSupplier nanoTime;
-  private final Silences silences = new Silences();
+  private final ProbeTracker silences = new ProbeTracker();
   private final Loops loops = new Loops();
   private final AtomicBoolean isStarted = new AtomicBoolean();
   private volatile Members members = Members.NONE;
@@ -85,7 +85,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   public void start() {
     if (isStarted.compareAndSet(false, true)) {
       loops.start("swarm-members", MANAGER_INTERVAL, this::readMembers);
-      loops.start("server-probes", Silences.PROBE_INTERVAL, this::probeAll);
+      loops.start("server-probes", ProbeTracker.PROBE_INTERVAL, this::probeAll);
       loops.start("silence-reports", QUICK_INTERVAL, this::report);
       loops.start("stale-connections", SLOW_INTERVAL, new StaleConnections(this)::abort);
     }
@@ -219,7 +219,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
         Thread.ofVirtual().name("server-probe").start(() -> probe(peer, port));
       }
     }
-    return Silences.PROBE_INTERVAL;
+    return ProbeTracker.PROBE_INTERVAL;
   }
 
   private void probe(Members.Peer peer, int port) {

@@ -1,9 +1,9 @@
 package dev.trivet.driver.docker.failover;
 
 import com.google.common.net.HostAndPort;
-import dev.trivet.proto.services.SilenceReport;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.proto.services.SilenceReport;
 import java.time.Duration;
 import java.util.List;
 

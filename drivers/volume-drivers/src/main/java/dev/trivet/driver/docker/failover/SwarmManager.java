@@ -1,9 +1,9 @@
 package dev.trivet.driver.docker.failover;
 
-import dev.trivet.proto.services.Footprint;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.SwarmView;
+import dev.trivet.proto.services.Footprint;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -2,10 +2,10 @@ package dev.trivet.driver.docker.spares;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.driver.docker.failover.SwarmControl;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.docker.moves.Replacement;
+import dev.trivet.driver.docker.failover.SwarmControl;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.List;

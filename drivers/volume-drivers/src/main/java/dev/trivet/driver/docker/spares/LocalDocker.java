@@ -1,16 +1,16 @@
 package dev.trivet.driver.docker.spares;
 
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
-import dev.trivet.docker.swarm.RollbackTarget;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.docker.swarm.RollbackTarget;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;

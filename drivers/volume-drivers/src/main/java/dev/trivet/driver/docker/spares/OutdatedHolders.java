@@ -2,9 +2,9 @@ package dev.trivet.driver.docker.spares;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

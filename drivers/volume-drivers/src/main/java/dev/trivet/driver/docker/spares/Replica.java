@@ -3,11 +3,11 @@ package dev.trivet.driver.docker.spares;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.DeferredLinks;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.docker.model.Task;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.trivet.driver.docker.spares;
 
-import dev.trivet.errors.TrivetException;
 import dev.trivet.docker.model.Task;
+import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

@@ -2,9 +2,9 @@ package dev.trivet.driver.docker.spares;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.trivet.docker.model.Task;
 import dev.trivet.proto.log.MountDescription;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.docker.model.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

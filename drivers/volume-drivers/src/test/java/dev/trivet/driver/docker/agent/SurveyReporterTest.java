@@ -3,8 +3,8 @@ package dev.trivet.driver.docker.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.proto.services.ServerReport;
 import dev.trivet.docker.http.Daemon;
+import dev.trivet.proto.services.ServerReport;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -62,7 +62,7 @@ final class VolumeAgentTest {
 
   @Test
   void theDriverRunsTheImageOfItsAgentWhateverNameThatHas() {
-    agent.look();
+    agent.reconcile();
 
     assertThat(engine.asked()).hasSize(2);
     assertThat(engine.asked().getFirst())
@@ -78,7 +78,7 @@ final class VolumeAgentTest {
     engine.tells(
         DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
 
-    agent.look();
+    agent.reconcile();
 
     assertThat(changes())
         .containsExactly(
@@ -95,15 +95,15 @@ final class VolumeAgentTest {
     tellOfCurrentDriver();
     engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
     engine.tells("/containers/json", IN_USE);
-    assertThat(agent.look()).isFalse();
+    assertThat(agent.reconcile()).isFalse();
 
     engine.tells(DRIVER + "-previous/json", "{State:{Running:false}}");
     engine.tells(VOLUMES, UNUSED.replace("null", "[\"list trivet: connection refused\"]"));
-    assertThat(agent.look()).isFalse();
+    assertThat(agent.reconcile()).isFalse();
     assertThat(changes()).noneMatch(change -> change.contains("/plugins"));
 
     engine.tells(VOLUMES, UNUSED);
-    assertThat(agent.look()).isTrue();
+    assertThat(agent.reconcile()).isTrue();
     assertThat(changes())
         .endsWith(
             "DELETE /plugins/trivet-keeper?force=1",
@@ -116,7 +116,7 @@ final class VolumeAgentTest {
     engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:['" + KeeperFiles.SCRIPT + "']}}");
     tellOfCurrentDriver();
 
-    assertThat(agent.look()).isTrue();
+    assertThat(agent.reconcile()).isTrue();
     assertThat(changes()).isEmpty();
   }
 
@@ -152,7 +152,7 @@ final class VolumeAgentTest {
         DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
     engine.tells("/containers/json", IN_USE);
 
-    agent.look();
+    agent.reconcile();
 
     assertThat(changes())
         .contains("DELETE " + DRIVER + "?force=1&v=1")
@@ -272,11 +272,11 @@ final class VolumeAgentTest {
   void aDriverWithOtherSettingsIsReplacedOnceNoContainerUsesAVolume() {
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":true,\"Restarting\":false}}");
     engine.tells("/containers/json", IN_USE);
-    agent.look();
+    agent.reconcile();
     assertThat(containerChanges()).isEmpty();
 
     engine.tells("/containers/json", "[{\"Mounts\":[{\"Type\":\"volume\",\"Driver\":\"local\"}]}]");
-    agent.look();
+    agent.reconcile();
 
     assertThat(containerChanges()).hasSize(4);
     assertThat(containerChanges().getFirst()).startsWith("POST " + DRIVER + "/stop?t=");
@@ -288,7 +288,7 @@ final class VolumeAgentTest {
     engine.tells("/containers/json", "[]");
     engine.tells(VOLUMES, MOUNTED);
 
-    agent.look();
+    agent.reconcile();
 
     assertThat(containerChanges()).isEmpty();
   }
@@ -299,7 +299,7 @@ final class VolumeAgentTest {
     engine.tells("/containers/json", "[]");
     engine.tells(VOLUMES, MOUNTED.replace("null", "[\"list trivet: it has no password\"]"));
 
-    agent.look();
+    agent.reconcile();
 
     assertThat(engine.asked()).hasSize(4);
   }
@@ -308,11 +308,11 @@ final class VolumeAgentTest {
   void anIdleDriverIsReplacedThoughContainersHaveVolumes() {
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":false,\"Restarting\":false}}");
     engine.tells("/containers/json", IN_USE);
-    agent.look();
+    agent.reconcile();
     assertThat(engine.asked()).hasSize(4);
 
     engine.tells(DRIVER + "/json", "{\"State\":{\"Running\":true,\"Restarting\":true}}");
-    agent.look();
+    agent.reconcile();
 
     assertThat(engine.asked()).hasSize(8);
   }

@@ -3,9 +3,9 @@ package dev.trivet.driver.docker.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.docker.swarm.EvictionLabels;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,12 +2,12 @@ package dev.trivet.driver.docker.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.services.Footprint;
 import dev.trivet.docker.http.Json;
-import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.SwarmView;
+import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.proto.services.Footprint;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package dev.trivet.driver.docker.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.services.SilenceReport;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.SwarmNode;
+import dev.trivet.proto.services.SilenceReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Test;
 final class LostServerRuleTest {
   private static final Duration LIMIT = LostServers.DEFAULT_LIMIT;
 
-  private final Silences silences = new Silences();
+  private final ProbeTracker silences = new ProbeTracker();
 
   @Test
   void aGapOfFiveSecondsAndAnArpRequestStaysBelowTheDefault() {
     silences.recordResponse("n2");
     // Probes at both ends of the six seconds are lost, and the next is on its way.
-    probe(Duration.ofSeconds(6).dividedBy(Silences.PROBE_INTERVAL) + 1);
+    probe(Duration.ofSeconds(6).dividedBy(ProbeTracker.PROBE_INTERVAL) + 1);
     assertThat(silences.of("n2")).isLessThan(LIMIT);
 
     probe(1);

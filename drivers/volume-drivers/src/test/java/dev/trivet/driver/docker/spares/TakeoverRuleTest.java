@@ -7,13 +7,13 @@ import static dev.trivet.driver.docker.spares.TakeoverRule.Decision.WATCH_CLOSEL
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.proto.log.MountDescription;
-import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.proto.log.Workload;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.PartialResponses;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.model.Task;
+import dev.trivet.proto.log.MountDescription;
+import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.log.Workload;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
