@@ -111,7 +111,7 @@ final class ThreadBugsTest {
                 .formatted(
                     LocksRequest.class.descriptorString(),
                     locks.replace('.', '/'),
-                    locks.replace('.', '/').replace("VolumeLocks", "Ruling")),
+                    locks.replace('.', '/').replace("VolumeLocks", "LockResult")),
             "remove",
             code -> code.pop().invokeinterface(of(Set.class), "clear", MTD_void).iconst_1());
 
