@@ -6,7 +6,6 @@ import com.google.protobuf.ListValue;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.driver.docker.keeper.DriverPaths;
-import dev.trivet.driver.docker.spares.LocalDocker;
 import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -61,21 +60,18 @@ final class VolumeDriver {
       LiveMounts mounts,
       SoleMounts soleMounts,
       Spares spares,
+      VolumeOptions options,
       Path dockerSocket,
       Duration wait,
       Runnable handOver) {
     this.soleMounts = soleMounts;
     this.spares = spares;
     this.writers = new Writers(dockerSocket);
-    this.options = new VolumeOptions(volumes, new LocalDocker(dockerSocket));
+    this.options = options;
     this.wait = wait;
     this.handOver = handOver;
     this.volumes = volumes;
     this.mounts = mounts;
-  }
-
-  VolumeOptions options() {
-    return options;
   }
 
   /** The response to a call, or null if the API has no such path. */

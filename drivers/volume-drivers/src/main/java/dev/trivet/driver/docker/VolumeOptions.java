@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Task;
+import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.spares.LocalDocker;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -33,8 +34,10 @@ public final class VolumeOptions {
 
   private final VolumeCatalog volumes;
   private final LocalDocker docker;
+  private final LostServers swarm;
 
-  VolumeOptions(VolumeCatalog volumes, LocalDocker docker) {
+  VolumeOptions(VolumeCatalog volumes, LocalDocker docker, LostServers swarm) {
+    this.swarm = swarm;
     this.volumes = volumes;
     this.docker = docker;
   }
@@ -56,7 +59,9 @@ public final class VolumeOptions {
 
   private List<Task> startingTasks(String volume) {
     try {
-      LocalDocker.Self self = docker.self();
+      // Docker runs programs to describe itself, and a failover would wait for that at each Mount.
+      LocalDocker.Self self =
+          swarm.isManager() ? new LocalDocker.Self(swarm.ownId(), true) : docker.self();
       return self.isManager() ? docker.startingTasks(self.id(), volume) : List.of();
     } catch (TrivetException e) {
       LOG.debug("failed to list the tasks of volume {}: {}", volume, e.getMessage());

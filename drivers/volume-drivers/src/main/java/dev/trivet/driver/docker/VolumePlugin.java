@@ -3,6 +3,7 @@ package dev.trivet.driver.docker;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.keeper.DriverPaths;
+import dev.trivet.driver.docker.spares.LocalDocker;
 import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.metrics.MetricsPage;
 import io.grpc.Channel;
@@ -58,11 +59,18 @@ public final class VolumePlugin implements AutoCloseable {
         new LostServers(dockerSocket(), client.channel(), lostAfter, System::nanoTime);
     this.spares =
         Spares.start(paths.mounts(), dockerSocket(), catalog, core.soleMounts(), lostServers);
+    this.options = new VolumeOptions(catalog, new LocalDocker(dockerSocket()), lostServers);
     try {
       VolumeDriver driver =
           new VolumeDriver(
-              catalog, mounts, core.soleMounts(), spares, dockerSocket(), wait, this::handOver);
-      this.options = driver.options();
+              catalog,
+              mounts,
+              core.soleMounts(),
+              spares,
+              options,
+              dockerSocket(),
+              wait,
+              this::handOver);
       this.socket =
           PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
     } catch (IOException | RuntimeException e) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.Struct;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.driver.docker.spares.LocalDocker;
 import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -81,9 +82,10 @@ final class LiveMountsTest {
                 directory.resolve("docker.sock"), client.channel(), LONG, System::nanoTime);
         Spares spares =
             Spares.start(directory, directory.resolve("docker.sock"), catalog, sole, lost)) {
+      Path socket = directory.resolve("docker.sock");
+      VolumeOptions options = new VolumeOptions(catalog, new LocalDocker(socket), lost);
       VolumeDriver driver =
-          new VolumeDriver(
-              catalog, mounts, sole, spares, directory.resolve("docker.sock"), LONG, () -> {});
+          new VolumeDriver(catalog, mounts, sole, spares, options, socket, LONG, () -> {});
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 

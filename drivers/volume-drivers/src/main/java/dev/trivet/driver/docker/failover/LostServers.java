@@ -129,6 +129,11 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
     return members;
   }
 
+  /** This server's id in the swarm, as of the last look; empty before the first. */
+  public String ownId() {
+    return members.ownId();
+  }
+
   /** False until {@link #start}. */
   public boolean isManager() {
     return members.isManager();
