@@ -2,10 +2,8 @@ package dev.trivet.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.bench.commands.BenchCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,11 +11,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** What {@code trivet bench} measures and says, at an etcd. */
 @Tag("long")
 final class BenchCommandsIT extends CommandsAtEtcd {
-  @Override
-  List<?> moreCommands() {
-    return List.of(new BenchCommand());
-  }
-
   @Test
   void aBenchCountsOperationsAndTheServersCpu() {
     int code =

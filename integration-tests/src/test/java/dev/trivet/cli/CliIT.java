@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.client.EtcdProcess;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.locks.Held;
@@ -319,7 +318,7 @@ final class CliIT extends CommandsAtEtcd {
   @Test
   void everyCommandHasHelpThatFitsAScreen() {
     List<CommandLine> commands =
-        new ArrayList<>(List.of(Cli.commandLineFor(List.of(new BenchCommand()))));
+        new ArrayList<>(List.of(Cli.commandLine(), Cli.commandLineFor("bench")));
     for (int i = 0; i < commands.size(); i++) {
       CommandLine command = commands.get(i);
       commands.addAll(command.getSubcommands().values());

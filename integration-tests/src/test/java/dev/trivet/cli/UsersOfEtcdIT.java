@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.client.EtcdProcess;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -91,7 +90,7 @@ final class UsersOfEtcdIT {
 
   @Test
   void aBenchSpeaksAsAUserAndIsRefusedAsAnyCommandIs() {
-    CommandUse use = new CommandUse(() -> List.of(new BenchCommand()));
+    CommandUse use = new CommandUse();
     List<String> bench =
         List.of(
             "bench",

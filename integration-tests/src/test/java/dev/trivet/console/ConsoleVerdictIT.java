@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.cli.Cli;
-import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.common.BackupTimes;
 import dev.trivet.local.CommandRun;
@@ -143,7 +142,7 @@ final class ConsoleVerdictIT {
             .orElseThrow();
     String[] arguments = ConsoleUser.argumentsOf(swarmRestore);
     assertThat(
-            Cli.commandLineFor(List.of(new SwarmCommand()), arguments)
+            Cli.commandLineFor(arguments)
                 .parseArgs(arguments)
                 .subcommand()
                 .subcommand()

@@ -1,10 +1,8 @@
 package dev.trivet.local;
 
-import dev.trivet.bench.commands.BenchCommand;
 import dev.trivet.cli.Cli;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.List;
 import picocli.CommandLine;
 
 /** What a command of the program said and how it ended. */
@@ -13,10 +11,8 @@ public record CommandRun(int code, String out, String err) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     CommandLine commandLine =
-        Cli.commandLineFor(List.of(new BenchCommand()), arguments)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(err));
-    int code = Cli.execute(commandLine, arguments, Cli::commandLine);
+        Cli.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+    int code = Cli.execute(commandLine, arguments);
     return new CommandRun(code, out.toString(), err.toString());
   }
 }

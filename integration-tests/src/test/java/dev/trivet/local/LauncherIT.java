@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.Resources;
 import com.google.protobuf.ByteString;
+import dev.trivet.cli.Cli;
+import dev.trivet.cli.settings.SettingNames;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import java.io.File;
@@ -12,14 +15,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The launcher as scripts call it, at a node. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -72,6 +81,38 @@ final class LauncherIT {
     assertThat(run(Map.of(), "cd " + folder + " || exit\n" + script))
         .contains("VersionCommand source: shared objects file")
         .doesNotContain("GetCommand", "ServeCommand", "TrivetClient");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"get present, GetCommand", "blob ls, BlobCommand"})
+  void aCommandLoadsNoOtherCommandsClassWhateverTheEnvironmentSets(String command, String own)
+      throws Exception {
+    var _ = client.keys().put("present", "1");
+    Set<String> used =
+        Cli.commandLineFor(command.split(" ", -1))
+            .parseArgs(command.split(" ", -1))
+            .asCommandLineList()
+            .stream()
+            .flatMap(parsed -> SettingNames.keysOf(parsed.getCommandSpec()))
+            .collect(Collectors.toSet());
+    Map<String, String> environment = new HashMap<>();
+    for (String key :
+        Resources.readLines(Resources.getResource(SettingNames.class, "settings.txt"), UTF_8)) {
+      if (!key.startsWith("#") && !used.contains(key)) {
+        environment.put("TRIVET_" + key.replaceAll("[.-]", "_").toUpperCase(Locale.ROOT), "x");
+      }
+    }
+    environment.put("TRIVET_JVM_OPTIONS", "-Xlog:class+load");
+
+    String loaded =
+        run(
+            environment,
+            "trivet "
+                + command
+                + " | grep -oE 'dev.trivet.[a-z.]*\\.[A-Za-z]+Command ' | grep -v proto");
+
+    assertThat(environment).containsKeys("TRIVET_REPO", "TRIVET_SERVE_DATA_DIR");
+    assertThat(loaded.lines()).singleElement().asString().endsWith("." + own + " ");
   }
 
   @Test

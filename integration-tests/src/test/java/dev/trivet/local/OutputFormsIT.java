@@ -345,7 +345,7 @@ final class OutputFormsIT {
   @Test
   void everyCommandIsTriedInEveryForm() {
     Set<String> all = new TreeSet<>();
-    collect(Cli.commandLineFor(List.of(new BenchCommand())), "", all);
+    collect(Cli.commandLine().addSubcommand(new BenchCommand()), "", all);
     Set<String> tried = new TreeSet<>(USES.stream().map(Use::command).toList());
     tried.addAll(ELSEWHERE);
 
@@ -438,11 +438,10 @@ final class OutputFormsIT {
                 () ->
                     code[0] =
                         Cli.execute(
-                            Cli.commandLineFor(List.of(new BenchCommand()), arguments)
+                            Cli.commandLineFor(arguments)
                                 .setOut(new PrintWriter(out))
                                 .setErr(new PrintWriter(err)),
-                            arguments,
-                            Cli::commandLine));
+                            arguments));
     if (words.getFirst().equals("lock")) {
       await().atMost(Duration.ofMinutes(1)).until(() -> out.toString().contains("\n"));
       command.interrupt();

@@ -108,8 +108,7 @@ final class VolumeCopies {
             Cli.commandLineFor(words)
                 .setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(errors)),
-            words,
-            Cli::commandLine);
+            words);
     if (code != 0) {
       throw new IOException(
           "trivet %s exited with %d: %s".formatted(String.join(" ", command), code, errors));

@@ -143,7 +143,7 @@ public final class AotTrainingClients {
             List.of("cluster", "status"))) {
       List<String> words = new ArrayList<>(command);
       words.addAll(List.of("--endpoints", String.join(",", endpoints)));
-      var _ = Cli.execute(Main.all(), words.toArray(String[]::new), Main::all);
+      var _ = Cli.execute(Main.all(), words.toArray(String[]::new));
     }
   }
 

@@ -60,7 +60,7 @@ public final class AotTrainingRun {
     LogProvider.choose();
     NativeCrypto.install();
     // Also links the command line classes that a node uses to read its settings.
-    var _ = Cli.execute(Main.serveAlone(), new String[] {"serve", "--print-config"}, Main::all);
+    var _ = Cli.execute(Main.commandLineFor("serve"), new String[] {"serve", "--print-config"});
     int code = 1;
     try {
       List<String> words = List.of(arguments);

@@ -55,6 +55,6 @@ final class CommandTraining {
     String[] words =
         Stream.concat(Stream.of(command.split(" ", -1)), Stream.of(options)).toArray(String[]::new);
     CommandLine commands = Main.commandLineFor(words).setOut(new PrintWriter(Writer.nullWriter()));
-    var _ = Cli.execute(commands, words, Main::all);
+    var _ = Cli.execute(commands, words);
   }
 }

@@ -31,12 +31,11 @@ public final class Main {
       CompilerPriority.lower();
       Thread.setDefaultUncaughtExceptionHandler(Main::exitIfOutOfMemory);
     }
-    // A node does not even load the classes of the other commands.
-    CommandLine commands = isServe ? serveAlone() : commandLineFor(arguments);
+    CommandLine commands = commandLineFor(arguments);
     if (!isServe && !isMount) {
       MemoryGuard.install(commands, arguments);
     }
-    System.exit(Cli.execute(commands, arguments, Main::all));
+    System.exit(Cli.execute(commands, arguments));
   }
 
   /** The JVM's own flag covers only the heap, not direct buffers or new threads. */
@@ -51,42 +50,18 @@ public final class Main {
     }
   }
 
-  static CommandLine serveAlone() {
-    return Cli.commandLine(List.of(new ServeCommand()));
-  }
-
+  /** The root with every command. */
   static CommandLine all() {
-    return commandLineFor();
+    List<Object> commands = new ArrayList<>(Cli.commands());
+    commands.addAll(List.of(new ServeCommand(), new DemoCommand()));
+    commands.addAll(LauncherCommands.all());
+    commands.addAll(List.of(new SwarmCommand(), new BenchCommand()));
+    CommandLine root = Cli.addBelow(Cli.commandLine(commands), "cluster", new RecoverCommand());
+    return Cli.addBelow(root, "auth", new ResetRootPasswordCommand());
   }
 
   static CommandLine commandLineFor(String... arguments) {
-    String name = Cli.commandName(arguments);
-    Object named =
-        switch (name) {
-          case "swarm" -> new SwarmCommand();
-          case "bench" -> new BenchCommand();
-          default -> Cli.standaloneCommand(name);
-        };
-    CommandLine commands =
-        named == null
-            ? Cli.commandLineFor(ownCommands(), arguments)
-            : Cli.commandLine(List.of(named));
-    // These two load classes of the server.
-    if (commands.getSubcommands().containsKey("cluster")) {
-      commands = Cli.addBelow(commands, "cluster", new RecoverCommand());
-    }
-    if (commands.getSubcommands().containsKey("auth")) {
-      commands = Cli.addBelow(commands, "auth", new ResetRootPasswordCommand());
-    }
-    return commands;
-  }
-
-  private static List<Object> ownCommands() {
-    List<Object> own = new ArrayList<>(List.of(new ServeCommand(), new DemoCommand()));
-    own.addAll(LauncherCommands.all());
-    own.add(new SwarmCommand());
-    own.add(new BenchCommand());
-    return own;
+    return Cli.commandLineFor(Main::all, arguments);
   }
 
   /** picocli looks for Groovy and for JDBC's types. A missing class opens every library. */

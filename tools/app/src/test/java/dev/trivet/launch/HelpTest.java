@@ -107,27 +107,26 @@ final class HelpTest {
 
   @Test
   void aCommandThatIsBuiltAloneHasTheSameSubcommandsAndOptions() {
-    Main.all()
-        .getSubcommands()
-        .forEach(
-            (name, command) ->
-                assertThat(helpOf(Main.commandLineFor(name).getSubcommands().get(name)))
-                    .as(name)
-                    .isEqualTo(helpOf(command)));
+    for (CommandLine command : Commands.below(Main.all()).toList()) {
+      String path = command.getCommandSpec().qualifiedName().replace("trivet ", "");
+      String[] words = path.split(" ", -1);
+      CommandLine alone = Main.commandLineFor(words);
+      for (String word : words) {
+        alone = Objects.requireNonNull(alone.getSubcommands().get(word), path);
+      }
+
+      assertThat(helpOf(alone)).as(path).isEqualTo(helpOf(command));
+    }
   }
 
   @Test
   void onlyHelpCompletionAndUnknownNamesBuildEveryCommand() {
-    assertThat(Main.commandLineFor("--config", "file", "volume", "ls").getSubcommands())
-        .containsOnlyKeys("volume");
-    Main.all().getSubcommands().values().stream()
+    assertThat(Commands.below(Main.commandLineFor("--config", "file", "volume", "ls", "-o=json")))
         .map(CommandLine::getCommandName)
-        .filter(name -> !name.equals("completion"))
-        .forEach(
-            name ->
-                assertThat(Set.copyOf(Main.commandLineFor(name).getSubcommands().values()))
-                    .as(name)
-                    .hasSize(1));
+        .containsExactly("volume", "ls");
+    assertThat(Commands.below(Main.commandLineFor("status")))
+        .map(CommandLine::getCommandName)
+        .containsExactly("cluster", "status");
     for (String name : List.of("--help", "completion", "volme")) {
       assertThat(Main.commandLineFor(name).getSubcommands()).as(name).containsKeys("get", "swarm");
     }

@@ -42,7 +42,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -57,76 +56,28 @@ public final class Cli {
 
   private static final String NAME_SECONDS = "networkaddress.cache.ttl";
 
-  /** Every subcommand. {@code CommandGroup} decides where the help lists it. */
-  private static final List<String> NAMES =
-      List.of(
-          "get",
-          "put",
-          "del",
-          "txn",
-          "watch",
-          "lease",
-          "lock",
-          "elect",
-          "compact",
-          "blob",
-          "bucket",
-          "volume",
-          "mount",
-          "umount",
-          "backup",
-          "standby",
-          "snapshot",
-          "cluster",
-          "df",
-          "top",
-          "scrub",
-          "webhook",
-          "user",
-          "access-key",
-          "role",
-          "auth",
-          "doctor",
-          "volume-plugin",
-          "csi",
-          "completion",
-          "version");
-
   private Cli() {}
 
-  /**
-   * The root command with all subcommands and the error handling; a launcher may add more before it
-   * executes it.
-   */
+  /** The root command with the client's subcommands. */
   public static CommandLine commandLine() {
     return commandLine(commands());
   }
 
-  /** As {@link #commandLineFor(List, String...)}, with the client's subcommands alone. */
+  /** As {@link #commandLineFor(Supplier, String...)}, where "all" are the client's subcommands. */
   public static CommandLine commandLineFor(String... arguments) {
-    return commandLineFor(List.of(), arguments);
+    return commandLineFor(Cli::commandLine, arguments);
   }
 
   /**
-   * The root command with only the subcommand that the arguments name, because building all of them
-   * takes longer than most commands run. Help, completion and an unknown name get all of them.
+   * The root command with only the subcommand that the arguments name.
    *
-   * @param more subcommands to list after the client's
+   * @param all the root with every subcommand, for the help, completion and an unknown name
    */
-  public static CommandLine commandLineFor(List<?> more, String... arguments) {
-    String name = commandName(arguments);
-    Object named = standaloneCommand(name);
-    for (Object command : more) {
-      if (named == null && command.getClass().getAnnotation(Command.class).name().equals(name)) {
-        named = command;
-      }
-    }
-    if (named != null) {
-      return commandLine(List.of(named));
-    }
-    List<Object> all = new ArrayList<>(commands());
-    all.addAll(more);
-    return commandLine(all);
+  public static CommandLine commandLineFor(Supplier<CommandLine> all, String... arguments) {
+    List<String> words = List.of(withoutShorthand(arguments));
+    int start = Math.min(commandIndex(arguments), words.size());
+    CommandLine named = CommandIndex.build(words.subList(start, words.size()));
+    return named == null ? all.get() : commandLine(List.of(named));
   }
 
   /** The root command with only these subcommands. */
@@ -138,13 +89,9 @@ public final class Cli {
     return configure(root);
   }
 
-  /** Adds a subcommand to one of the root's commands, if the root has that command. */
+  /** Adds a subcommand to one of the root's commands. */
   public static CommandLine addBelow(CommandLine root, String parent, Object command) {
-    CommandLine found = root.getSubcommands().get(parent);
-    if (found == null) {
-      return root;
-    }
-    found.addSubcommand(command);
+    requireNonNull(root.getSubcommands().get(parent)).addSubcommand(command);
     return configure(root);
   }
 
@@ -161,56 +108,40 @@ public final class Cli {
         .setExpandAtFiles(false);
   }
 
-  private static List<Object> commands() {
-    return NAMES.stream().map(name -> requireNonNull(command(name))).toList();
-  }
-
-  /** Loads the classes of no other command. Returns null for an alias or an unknown name. */
-  private static @Nullable Object command(String name) {
-    return switch (name) {
-      case "get" -> new GetCommand();
-      case "put" -> new PutCommand();
-      case "del" -> new DelCommand();
-      case "txn" -> new TxnCommand();
-      case "watch" -> new WatchCommand();
-      case "lease" -> new LeaseCommand();
-      case "lock" -> new LockCommand();
-      case "elect" -> new ElectCommand();
-      case "compact" -> new CompactCommand();
-      case "blob" -> new BlobCommand();
-      case "bucket" -> new BucketCommand();
-      case "volume" -> new VolumeCommand();
-      case "mount" -> new MountCommand();
-      case "umount" -> new UmountCommand();
-      case "backup" -> new BackupCommand();
-      case "standby" -> new StandbyCommand();
-      case "snapshot" -> new SnapshotCommand();
-      case "cluster" -> new ClusterCommand();
-      case "df" -> new DfCommand();
-      case "top" -> new TopCommand();
-      case "scrub" -> new ScrubCommand();
-      case "webhook" -> new WebhooksCommand();
-      case "user" -> new UserCommand();
-      case "access-key" -> new AccessKeyCommand();
-      case "role" -> new RoleCommand();
-      case "auth" -> new AuthCommand();
-      case "doctor" -> new DoctorCommand();
-      case "volume-plugin" -> new VolumePluginCommand();
-      case "csi" -> new CsiCommand();
-      case "completion" -> new CompletionCommand();
-      case "version" -> new VersionCommand();
-      default -> null;
-    };
-  }
-
-  /** The client's subcommand with this name, if it can run without the others; otherwise null. */
-  public static @Nullable Object standaloneCommand(String name) {
-    return name.equals("completion") ? null : command(name);
-  }
-
-  /** Runs the program and ends the process with the exit code. */
-  public static void main(String[] arguments) {
-    System.exit(execute(commandLineFor(arguments), arguments, Cli::commandLine));
+  /** The client's subcommands. {@code CommandGroup} decides where the help lists each. */
+  public static List<Object> commands() {
+    return List.of(
+        new GetCommand(),
+        new PutCommand(),
+        new DelCommand(),
+        new TxnCommand(),
+        new WatchCommand(),
+        new LeaseCommand(),
+        new LockCommand(),
+        new ElectCommand(),
+        new CompactCommand(),
+        new BlobCommand(),
+        new BucketCommand(),
+        new VolumeCommand(),
+        new MountCommand(),
+        new UmountCommand(),
+        new BackupCommand(),
+        new StandbyCommand(),
+        new SnapshotCommand(),
+        new ClusterCommand(),
+        new DfCommand(),
+        new TopCommand(),
+        new ScrubCommand(),
+        new WebhooksCommand(),
+        new UserCommand(),
+        new AccessKeyCommand(),
+        new RoleCommand(),
+        new AuthCommand(),
+        new DoctorCommand(),
+        new VolumePluginCommand(),
+        new CsiCommand(),
+        new CompletionCommand(),
+        new VersionCommand());
   }
 
   /** Whether a node is to run. The file of settings may be named before the command. */
@@ -229,23 +160,13 @@ public final class Cli {
     return first.equals("--config") ? 2 : first.startsWith("--config=") ? 1 : 0;
   }
 
-  /**
-   * Runs a command, whose options may also come from the environment and a file.
-   *
-   * @param all every command there is, for names that the given ones do not know
-   */
-  public static int execute(
-      CommandLine commandLine, String[] arguments, Supplier<CommandLine> all) {
+  /** Runs a command, whose options may also come from the environment and a file. */
+  public static int execute(CommandLine commandLine, String[] arguments) {
     boolean hasSettings = !System.getProperty("trivet.settings", "").equals("none");
-    return execute(
-        commandLine, arguments, hasSettings ? System.getenv() : Settings.NO_ENVIRONMENT, all);
+    return execute(commandLine, arguments, hasSettings ? System.getenv() : Settings.NO_ENVIRONMENT);
   }
 
-  static int execute(
-      CommandLine commandLine,
-      String[] typed,
-      Map<String, String> environment,
-      Supplier<CommandLine> all) {
+  static int execute(CommandLine commandLine, String[] typed, Map<String, String> environment) {
     String[] arguments = withoutShorthand(typed);
     // Node addresses change, so DNS results are cached for a few seconds only. gRPC has its own
     // cache, which follows the system property of the same name and defaults to 30 s.
@@ -254,7 +175,7 @@ public final class Cli {
     String output = environment.get("TRIVET_OUTPUT");
     String[] expanded;
     try {
-      var _ = Settings.apply(commandLine, arguments, environment, all);
+      var _ = Settings.apply(commandLine, arguments, environment);
       // Stack files give a node its options in a file.
       expanded = isServe(arguments) ? ArgumentFiles.expand(arguments) : arguments;
     } catch (TrivetException e) {

@@ -5,22 +5,11 @@ import java.io.StringWriter;
 import java.io.Writer;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /** Runs the command line in this process and captures its output. */
 public final class CommandUse {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
-  private final Supplier<List<?>> moreCommands;
-
-  public CommandUse() {
-    this(List::of);
-  }
-
-  /** With the commands of another module. */
-  public CommandUse(Supplier<List<?>> moreCommands) {
-    this.moreCommands = moreCommands;
-  }
 
   /** The exit code. */
   public int run(String... arguments) {
@@ -46,10 +35,9 @@ public final class CommandUse {
 
   private int run(PrintWriter to, Map<String, String> environment, String... arguments) {
     return Cli.execute(
-        Cli.commandLineFor(moreCommands.get(), arguments).setOut(to).setErr(new PrintWriter(err)),
+        Cli.commandLineFor(arguments).setOut(to).setErr(new PrintWriter(err)),
         arguments,
-        environment,
-        Cli::commandLine);
+        environment);
   }
 
   public String out() {

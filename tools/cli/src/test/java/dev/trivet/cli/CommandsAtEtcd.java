@@ -39,16 +39,9 @@ abstract class CommandsAtEtcd {
     }
   }
 
-  /** The commands of other modules that the tests need. */
-  List<?> moreCommands() {
-    return List.of();
-  }
-
   /** The command line as it is, without an endpoint. */
-  final CommandLine commandLine() {
-    return Cli.commandLineFor(moreCommands())
-        .setOut(new PrintWriter(out))
-        .setErr(new PrintWriter(err));
+  final CommandLine commandLine(String... arguments) {
+    return Cli.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
   }
 
   /** Runs a command at the etcd; returns its exit code. */
@@ -56,6 +49,6 @@ abstract class CommandsAtEtcd {
     List<String> all = new ArrayList<>(Arrays.asList(arguments));
     int end = all.contains("--") ? all.indexOf("--") : all.size();
     all.addAll(end, List.of("--endpoints", etcd.endpoint()));
-    return commandLine().execute(all.toArray(String[]::new));
+    return commandLine(arguments).execute(all.toArray(String[]::new));
   }
 }

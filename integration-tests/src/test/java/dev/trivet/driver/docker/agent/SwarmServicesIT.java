@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.cli.Cli;
-import dev.trivet.cli.swarm.SwarmCommand;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.VolumePlugin;
@@ -212,10 +211,8 @@ final class SwarmServicesIT {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     CommandLine commandLine =
-        Cli.commandLineFor(List.of(new SwarmCommand()), arguments)
-            .setOut(new PrintWriter(out))
-            .setErr(new PrintWriter(err));
-    int code = Cli.execute(commandLine, arguments, Cli::commandLine);
+        Cli.commandLineFor(arguments).setOut(new PrintWriter(out)).setErr(new PrintWriter(err));
+    int code = Cli.execute(commandLine, arguments);
     return new CommandRun(code, out.toString(), err.toString());
   }
 

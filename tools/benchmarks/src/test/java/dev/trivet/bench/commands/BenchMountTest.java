@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class BenchMountTest {
   @TempDir private Path directory;
-  private final CommandUse cli = new CommandUse(() -> List.of(new BenchCommand()));
+  private final CommandUse cli = new CommandUse();
 
   @Test
   void chosenRowsRunInOrderWithThoseTheyNeedAndLeaveNothing() throws IOException {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class BenchSiteTest {
   @TempDir private Path directory;
-  private final CommandUse cli = new CommandUse(() -> List.of(new BenchCommand()));
+  private final CommandUse cli = new CommandUse();
 
   @Test
   void aLocalFileSystemServesEveryRowWithoutAWrongRead() {

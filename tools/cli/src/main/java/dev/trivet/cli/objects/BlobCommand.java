@@ -50,7 +50,7 @@ public final class BlobCommand {
         BlobAddress address = BlobAddress.parse(place);
         client.blobs().forEachVersion(address.bucket(), address.key(), each -> print(output, each));
       } else if (place.isEmpty()) {
-        BucketCommand.listBuckets(client, output);
+        BucketTable.print(client, output);
       } else {
         listBlobs(client, output, BlobAddress.parse(place));
       }

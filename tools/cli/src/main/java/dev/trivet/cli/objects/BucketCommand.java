@@ -3,14 +3,9 @@ package dev.trivet.cli.objects;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.output.Table;
 import dev.trivet.client.Blobs;
-import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.api.ListBucketsResponse;
-import dev.trivet.proto.log.BucketRecord;
-import java.time.Instant;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,7 +60,7 @@ public final class BucketCommand {
       })
   int list(@Mixin Connection connection, @Mixin Output output) {
     try (TrivetClient client = connection.connect()) {
-      listBuckets(client, output);
+      BucketTable.print(client, output);
       return 0;
     }
   }
@@ -83,29 +78,5 @@ public final class BucketCommand {
       new Details(output).showBucket(client, bucket);
       return 0;
     }
-  }
-
-  public static void listBuckets(TrivetClient client, Output output) {
-    var buckets = client.blobs().buckets();
-    if (output.isJson()) {
-      output.message(ListBucketsResponse.newBuilder().addAllBuckets(buckets).build());
-      return;
-    }
-    if (output.isValue()) {
-      buckets.forEach(bucket -> output.line(bucket.getName()));
-      return;
-    }
-    Table table = new Table("BUCKET", "BLOBS", "SIZE", "QUOTA", "CREATED", "OWNER");
-    for (BucketRecord bucket : buckets) {
-      table.row(
-          bucket.getName(),
-          bucket.getObjectCount(),
-          ByteSize.format(
-              bucket.getSizeBytes() + bucket.getOldVersionBytes() + bucket.getUploadBytes()),
-          Table.limit(bucket.getQuotaBytes()),
-          Instant.ofEpochMilli(bucket.getCreatedMillis()),
-          bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
-    }
-    table.print(output);
   }
 }

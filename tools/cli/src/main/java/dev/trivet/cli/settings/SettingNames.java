@@ -1,12 +1,16 @@
 package dev.trivet.cli.settings;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.io.Resources;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -15,7 +19,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * and {@code TRIVET_GET_LIMIT}. Options that commands share, such as {@code --endpoints}, have no
  * command prefix; those that are {@link CommandScoped} do.
  */
-final class SettingNames {
+public final class SettingNames {
   private SettingNames() {}
 
   /** The option's main key, which {@code --print-config} shows: that of its first long name. */
@@ -38,20 +42,30 @@ final class SettingNames {
     return "TRIVET_" + key.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
   }
 
-  /** Every name, with its variable, of a command and those below it. */
-  static Map<String, String> all(CommandLine commandLine) {
-    Map<String, String> names = new TreeMap<>();
-    collect(commandLine, names);
+  /**
+   * The key of every option of every command, with its variable. They come from {@code
+   * settings.txt}, which {@code ReferencePagesTest} generates, so no other command is built.
+   */
+  static Map<String, String> known() {
+    Map<String, String> names = new HashMap<>();
+    try {
+      for (String key :
+          Resources.readLines(Resources.getResource(SettingNames.class, "settings.txt"), UTF_8)) {
+        if (!key.startsWith("#")) {
+          names.put(key, variable(key));
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     return names;
   }
 
-  private static void collect(CommandLine commandLine, Map<String, String> names) {
-    for (OptionSpec option : commandLine.getCommandSpec().options()) {
-      if (isSetting(option)) {
-        keys(option).forEach(key -> names.put(key, variable(key)));
-      }
-    }
-    commandLine.getSubcommands().values().forEach(below -> collect(below, names));
+  /** The keys of a command's own options. */
+  public static Stream<String> keysOf(CommandSpec command) {
+    return command.options().stream()
+        .filter(SettingNames::isSetting)
+        .flatMap(option -> keys(option).stream());
   }
 
   /** All options are settings, except for help and those that select or print the configuration. */

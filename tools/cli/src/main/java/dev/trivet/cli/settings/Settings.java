@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -42,22 +41,6 @@ public final class Settings implements IDefaultValueProvider {
           "TRIVET_LOCK_TOKEN");
 
   /**
-   * The options that most commands share. A server's file sets some for every command, and finding
-   * them among all commands would take longer than most run.
-   */
-  static final Set<String> COMMON =
-      Set.of(
-          "endpoints",
-          "timeout",
-          "user",
-          "password",
-          "password-file",
-          "cacert",
-          "cert",
-          "key",
-          "output");
-
-  /**
    * Variables of the stack files, and those that container engines set for a service named trivet.
    */
   private static final Pattern FOREIGN =
@@ -80,21 +63,17 @@ public final class Settings implements IDefaultValueProvider {
   /**
    * Reads file and environment, and gives both to the command line.
    *
-   * @param all every command there is, for names that the given command line does not know
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT for an unknown name, a name that is
    *     set twice, or a file that cannot be read
    */
   public static Settings apply(
-      CommandLine commandLine,
-      String[] arguments,
-      Map<String, String> environment,
-      Supplier<CommandLine> all) {
+      CommandLine commandLine, String[] arguments, Map<String, String> environment) {
     String named = fileOf(arguments);
     SettingsFile file =
         SettingsFile.find(
             named.isEmpty() ? environment.getOrDefault("TRIVET_CONFIG", "") : named, environment);
     Settings settings = new Settings(environment, file);
-    settings.requireKnown(commandLine, all);
+    settings.requireKnown();
     commandLine.setDefaultValueProvider(settings);
     commandLine.setExecutionStrategy(
         parsed -> {
@@ -135,14 +114,8 @@ public final class Settings implements IDefaultValueProvider {
     return "";
   }
 
-  private void requireKnown(CommandLine commandLine, Supplier<CommandLine> all) {
-    Map<String, String> known = SettingNames.all(commandLine);
-    for (String key : COMMON) {
-      known.put(key, SettingNames.variable(key));
-    }
-    if (!unknownKeys(known).isEmpty() || !unknownVariables(known).isEmpty()) {
-      known = SettingNames.all(all.get());
-    }
+  private void requireKnown() {
+    Map<String, String> known = SettingNames.known();
     for (String key : unknownKeys(known)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "%s sets the unknown key '%s'; did you mean '%s'?"
