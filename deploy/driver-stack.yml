@@ -1,4 +1,4 @@
-# The volume driver "trivet" on every server of the swarm. How to use it: docs/how-to/deploy-stack-files.md
+# The volume driver "trivet" on every server of the swarm. How to use it: docs/how-to/deploy-swarm.md
 #   TRIVET_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 docker stack deploy -c deploy/driver-stack.yml trivet-driver
 # A swarm service cannot open /dev/fuse, so this agent has each Docker daemon run a plain container that can ("trivet-volume-driver").
 # The Docker socket gives root access to the server: if you use a registry, pin the image by digest. Do not publish ports here.

@@ -1,4 +1,4 @@
-# Trivet's three nodes, one on each of three servers. How to use it: docs/how-to/deploy-stack-files.md
+# Trivet's three nodes, one on each of three servers. How to use it: docs/how-to/deploy-swarm.md
 # Create the secrets that the end of this file names, as that page shows. Then:
 #   TRIVET_STACK_HOST_1=10.0.0.1 TRIVET_STACK_HOST_2=10.0.0.2 TRIVET_STACK_HOST_3=10.0.0.3 docker stack deploy -c deploy/stack.yml trivet
 # Label the servers trivet=1, 2 and 3: a node's data is local, so the node is pinned to its server. There are three services, not one
@@ -6,7 +6,7 @@
 # Ports are published in host mode, bypassing the routing mesh, so containers, servers and mounts all use the same addresses.
 # Swarm configs and secrets are immutable: a new one needs a new name, and all services that use it restart at once.
 # Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
-# TRIVET_STACK_DATA_1 to _3 name directories on data disks instead of the volumes: docs/how-to/data-disk.md
+# TRIVET_STACK_DATA_1 to _3 name directories on data disks instead of the volumes: docs/how-to/deploy-swarm.md
 # The lines marked "secure" give the nodes TLS and root's password. 'trivet swarm install --insecure' leaves them out.
 version: "3.8"
 

@@ -7,7 +7,7 @@ test_stack_files() {
   lab up >/dev/null
   lab share-image "$image" >/dev/null
   # shellcheck disable=SC2016  # the page's own variable
-  script=$(printed how-to/deploy-stack-files.md 'Start without the installer' |
+  script=$(printed how-to/deploy-swarm.md 'Start without the installer' |
     sed -e 's/server$i/n$i/' -e "s|=$image |=$(service_image "$image" 1 2 3) |; s|^\./trivet|$home/trivet|")
   run_on 1 "$script" JAVA_HOME="$("$home/trivet" java-home)" <<<'the password of volumes' || fail "the deployment by hand failed"
   requires_user || fail "the nodes serve anonymous clients"

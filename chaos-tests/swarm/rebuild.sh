@@ -78,7 +78,7 @@ test_rebuild() {
   cp "$work/kept/trivet-recovery.json" "$root"
   ln -s "$IMAGE_ARCHIVE" "$root/trivet-${image#*:}-image-amd64.tar.gz"
 
-  printed how-to/rebuild.md Rebuild >"$work/commands"
+  printed how-to/recover.md 'Rebuild after losing all servers' >"$work/commands"
   (($(wc -l <"$work/commands") <= 4)) || fail "the page has more than four commands"
   shell_on 1 <"$work/commands" || fail "the rebuild failed"
 

@@ -88,7 +88,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "NAME",
       description =
           "Start the nodes with a deliberate bug, which the run must find. See"
-              + " docs/how-to/chaos-testing.md.")
+              + " docs/design/chaos-testing.md.")
   private @Nullable String plantName;
 
   @Option(

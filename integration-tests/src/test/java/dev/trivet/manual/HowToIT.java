@@ -126,7 +126,7 @@ final class HowToIT {
     String restore = atProvider(blocks(page, "Restore everything", "sh").getLast());
     String variables = restore.substring(0, restore.indexOf('\n') + 1);
     for (String script :
-        List.of(restore, variables + commands("standby.md", "Set it up", "Promote it"))) {
+        List.of(restore, variables + commands("recover.md", "Set it up", "Promote it"))) {
       try (Installation second = new Installation(Files.createTempDirectory(home, "second"))) {
         second.start();
         second.run(accessKey + "cp ../backup.key .\n" + script);
@@ -232,7 +232,7 @@ final class HowToIT {
   private static List<String> blocks(String page, String heading, String language)
       throws IOException {
     Matcher section =
-        Pattern.compile("(?s)\n## " + Pattern.quote(heading) + "\n(.*?)(?=\n##|\\z)")
+        Pattern.compile("(?s)\n###? " + Pattern.quote(heading) + "\n(.*?)(?=\n##|\\z)")
             .matcher(Files.readString(Path.of("../docs/how-to", page)));
     assertThat(section.find()).as("%s has the section '%s'", page, heading).isTrue();
     List<String> blocks =

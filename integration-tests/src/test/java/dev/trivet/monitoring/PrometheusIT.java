@@ -160,18 +160,22 @@ final class PrometheusIT {
   @Test
   @Order(2)
   void theReferenceListsExactlyTheExportedMetricsAndTheRulesUseNoOthers() throws Exception {
-    Set<String> exported = new TreeSet<>();
+    MetricsReference reference = new MetricsReference();
     for (String address :
         Iterables.concat(cluster.nodes.endpoints(), List.of(cluster.driverAddress))) {
       String page = Programs.get(address, "/metrics").body();
       Programs.run(page, ForeignProgram.PROMTOOL.require().toString(), "check", "metrics");
-      page.lines()
-          .filter(line -> line.startsWith("# TYPE "))
-          .forEach(line -> exported.add(line.split(" ", -1)[2]));
+      reference.add(page);
+    }
+    Path file = Path.of("../docs/reference/metrics.md");
+    if (Boolean.getBoolean("trivet.docs.write")) {
+      Files.writeString(file, reference.render());
     }
 
-    assertThat(metricsIn(Path.of("../docs/reference/monitoring.md"))).hasSameElementsAs(exported);
-    assertThat(metricsIn(Programs.DEPLOY.resolve("alerts.yml"))).isSubsetOf(exported);
+    assertThat(file)
+        .as("add -Dtrivet.docs.write=true to regenerate it")
+        .hasContent(reference.render());
+    assertThat(metricsIn(Programs.DEPLOY.resolve("alerts.yml"))).isSubsetOf(reference.names());
   }
 
   private static List<String> metricsIn(Path file) throws IOException {

@@ -58,7 +58,7 @@ final class LauncherCommands {
       customSynopsis = "trivet chaos [SUBCOMMAND] [OPTIONS]",
       description = "Inject faults into a test cluster and check its guarantees.",
       footer = {
-        "Its own help lists the options. See also docs/how-to/chaos-testing.md.",
+        "Its own help lists the options. See also docs/design/chaos-testing.md.",
         "Example: trivet chaos --help"
       })
   private static final class Chaos extends Placeholder {

@@ -35,9 +35,9 @@ final class VersionLiteralsTest {
     "deploy/helm/Chart.yaml,^appVersion: \"(.*)\"",
     "deploy/host/trivet,^version=(\\S*)",
     "docs/quickstart.md," + IMAGE_TAG,
-    "docs/how-to/rebuild.md," + IMAGE_TAG,
+    "docs/how-to/recover.md," + IMAGE_TAG,
     "docs/how-to/java-client.md,<version>(.*)</version>",
-    "docs/how-to/upgrade.md,^## Versions\\s+This manual describes (\\S*)\\."
+    "docs/how-to/upgrade.md,^This manual describes (\\S*)\\."
   })
   void aFileNamesThePomsVersion(String file, String pattern) throws IOException {
     assertThat(find(ROOT.resolve(file), pattern)).as(file).containsOnly(version());
