@@ -8,6 +8,7 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.MoreFiles;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -16,8 +17,14 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.Task;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 import org.slf4j.Marker;
 
 /** The rules that span modules. The server's layers are checked by {@code LayeringTest}. */
@@ -123,6 +130,32 @@ final class ArchitectureTest {
         .isNotEmpty()
         .filteredOn(size -> size.getValue() > MAX_CLASSES_PER_PACKAGE)
         .isEmpty();
+  }
+
+  /** Reads the sources, because the compiler inlines constants. */
+  @Test
+  void onlyTheReplayKnowsTheFeatureLevelsBelowTheServedOne() throws IOException {
+    Pattern oldLevel =
+        Pattern.compile(
+            "FeatureLevel\\.(?!HIGHEST|VERSION_0_[7-9])[A-Z]"
+                + "|(LEVEL|[lL]evel(\\(\\)|\\.getAsInt\\(\\))?|FeatureLevel\\.in\\(\\w+\\))"
+                + "\\s*([<>!=]=|[<>]|(?<=_LEVEL )=)\\s*[0-9]\\b");
+    Map<Path, String> found = new TreeMap<>();
+    int sources = 0;
+    for (Path file : MoreFiles.fileTraverser().breadthFirst(Path.of(".."))) {
+      String name = file.toString();
+      if (name.matches(".*/src/main/.*\\.(java|js)")
+          && !name.matches(".*/(target|trivet/state|trivet/store)/.*")) {
+        sources++;
+        oldLevel
+            .matcher(Files.readString(file))
+            .results()
+            .forEach(each -> found.put(file, each.group()));
+      }
+    }
+
+    assertThat(sources).isGreaterThan(1000);
+    assertThat(found).as("use ServedLevel, or delete the path for older clusters").isEmpty();
   }
 
   /** Leaves out generated code, and the fixtures in other modules' test jars. */

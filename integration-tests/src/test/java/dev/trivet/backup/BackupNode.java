@@ -8,6 +8,7 @@ import dev.trivet.backup.TestCluster.Result;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.local.TestClients;
 import dev.trivet.node.InProcessCluster;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -36,7 +37,7 @@ final class BackupNode implements AutoCloseable {
     await()
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(() -> client.cluster().status().getFeatureLevel() >= 2);
+        .until(() -> client.cluster().status().getFeatureLevel() == FeatureLevel.HIGHEST);
   }
 
   Result attempt(String command) {

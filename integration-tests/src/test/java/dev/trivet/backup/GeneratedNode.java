@@ -2,6 +2,7 @@ package dev.trivet.backup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.proto.api.AdminGrpc;
 import dev.trivet.proto.api.ClusterStatusRequest;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -58,7 +59,6 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
   volatile int extentBytes = 100;
   volatile IntPredicate exists = _ -> true;
   volatile boolean isCompressible;
-  volatile int featureLevel = 7;
 
   /** The offsets at which the rows' slices end in each extent; none for no such rows. */
   volatile List<Integer> sliceEnds = List.of();
@@ -91,7 +91,9 @@ final class GeneratedNode extends BackupsGrpc.BackupsImplBase implements AutoClo
                       ClusterStatusRequest request, StreamObserver<ClusterStatusResponse> to) {
                     reply(
                         to,
-                        ClusterStatusResponse.newBuilder().setFeatureLevel(featureLevel).build());
+                        ClusterStatusResponse.newBuilder()
+                            .setFeatureLevel(ServedLevel.LOWEST)
+                            .build());
                   }
                 })
             .build()

@@ -1,6 +1,5 @@
 package dev.trivet.backup;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -15,31 +14,25 @@ import dev.trivet.backup.transfer.Spool;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.PruneReport;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.VerifyReport;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Packs, compression, the split index, fragments and older formats, through whole backups and
- * restores.
- */
+/** Packs, compression, the split index, and fragments, through whole backups and restores. */
 @Tag("system")
 final class RepositoryFormatTest {
   private static final Retention LAST_ONE = new Retention(1, 0, 0, 0, 0);
@@ -249,41 +242,6 @@ final class RepositoryFormatTest {
   }
 
   @Test
-  void aRepositoryKeepsFormatOneUntilItsClusterCannotGoBack() throws IOException {
-    byte[] header = "TRVBKUP\1".getBytes(UTF_8);
-    CRC32C crc = new CRC32C();
-    crc.update("configTRVBKUP\1".getBytes(UTF_8));
-    storage.put("config", ByteBuffer.allocate(12).put(header).putInt((int) crc.getValue()).array());
-    node.featureLevel = 6;
-    node.isCompressible = true;
-    node.extentBytes = 200;
-    node.count = 4200;
-    BackupSummary old = backUp();
-
-    assertThat(storage.files.values()).allSatisfy(file -> assertThat(file).startsWith(header));
-    assertThat(
-            StoredFile.allOf(
-                BackupIndex.parseFrom(repository().read(old.getIndex())).getSections(0)))
-        .hasSize(4242)
-        .allMatch(file -> storage.file(file.name()).length == file.sizeBytes() + 12);
-
-    node.featureLevel = 7;
-    node.count = 4210;
-    node.exists = number -> number >= 4100;
-    BackupSummary upgraded = backUp();
-
-    assertThat(node.reads).hasValue(4210);
-    assertThat(List.of("config", "backups/" + upgraded.getId()))
-        .allMatch(name -> storage.file(name)[7] == 2);
-    assertThat(new Pruner(repository()).prune(Retention.ALL, Set.of()).getRemovedFiles()).isZero();
-    node.isMissing = number -> number % 10 == 0;
-    assertThat(restore(old)).isEqualTo(420);
-    var _ = prune();
-    assertThat(storage.names("data/")).hasSize(100);
-    assertIntact();
-  }
-
-  @Test
   void chunksThatDoNotFitIntoTheSpoolAreSavedAndRestored() {
     node.count = 3000;
     node.exists = number -> number == 0;
@@ -365,26 +323,6 @@ final class RepositoryFormatTest {
   }
 
   @Test
-  void aRepositoryGetsFormatThreeOnlyOnceItsClusterCannotGoBack() {
-    useFragmentsIf(true);
-    node.featureLevel = 7;
-    BackupSummary old = backUp();
-    assertThat(storage.file("config")[7]).isEqualTo((byte) 2);
-    assertThat(storage.names("recipes/")).isEmpty();
-
-    node.featureLevel = 8;
-    node.count = 121;
-    BackupSummary upgraded = backUp();
-
-    assertThat(node.reads).hasValue(121);
-    assertThat(storage.names("recipes/")).hasSize(1);
-    assertThat(List.of("config", "backups/" + upgraded.getId()))
-        .allMatch(name -> storage.file(name)[7] == 3);
-    assertThat(restore(old)).isEqualTo(120);
-    assertThat(restore(upgraded)).isEqualTo(121);
-  }
-
-  @Test
   void aLittleUnusedDataLeavesItsPackAfterThirtyDays() {
     useFragmentsIf(true);
     var _ = backUp();
@@ -405,7 +343,6 @@ final class RepositoryFormatTest {
 
   private void useFragmentsIf(boolean isWanted) {
     if (isWanted) {
-      node.featureLevel = 8;
       node.sliceEnds = List.of(100, 40_000, 99_990);
     }
   }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.Ports;
 import dev.trivet.api.ApiCluster;
 import dev.trivet.api.ApiNode;
-import dev.trivet.api.frames.FrameRouter;
 import dev.trivet.api.s3.S3Port;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.ExtentUpload;
@@ -17,7 +16,6 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.RawFrames;
 import dev.trivet.files.data.DataPath;
 import dev.trivet.local.TestClients;
-import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
@@ -132,7 +130,6 @@ final class FramedUploadsTest extends FramePorts {
     }
 
     assertThat(grpcUploads()).isEqualTo(calls);
-    assertThat(betweenNodes(ExtentService::grpcBytes)).isZero();
     await()
         .until(
             () ->
@@ -171,7 +168,6 @@ final class FramedUploadsTest extends FramePorts {
                   .asByteBuffer())
           .isEqualTo(content);
     }
-    assertThat(betweenNodes(ExtentService::grpcBytes)).isZero();
     await().until(() -> betweenNodes(ExtentService::framedBytes) >= framed + 2L * content.limit());
   }
 
@@ -220,20 +216,6 @@ final class FramedUploadsTest extends FramePorts {
     } finally {
       large.forEach(ExtentStorage.Upload::close);
     }
-  }
-
-  @Test
-  void anOlderNodeGetsTheUploadOverGrpc() throws Exception {
-    start(
-        "127.0.0.1",
-        node.served().withFrames((FrameService) new FrameRouter(node.self, node.guard)));
-    long calls = grpcUploads();
-
-    try (TrivetClient client = builder("root").connect()) {
-      assertStores(client.channel(), (1 << 20) + 1);
-    }
-
-    assertThat(grpcUploads()).isEqualTo(calls + 1);
   }
 
   @ParameterizedTest

@@ -9,10 +9,7 @@ import dev.trivet.cli.objects.BlobCommand;
 import dev.trivet.client.Blobs;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.objects.Manifests;
-import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.CopyPartRequest;
-import dev.trivet.proto.api.GetBlobRequest;
-import dev.trivet.proto.api.GetBlobResponse;
 import dev.trivet.proto.api.PartName;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Checksum;
@@ -28,9 +25,6 @@ import dev.trivet.proto.blobs.TransactionResult;
 import dev.trivet.proto.blobs.UploadName;
 import dev.trivet.proto.etcd.Compare;
 import dev.trivet.proto.etcd.PutRequest;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -93,7 +87,7 @@ final class ObjectsIT {
   }
 
   @Test
-  void aMultipartObjectIsReadWholeInRangesAndByOlderClients() throws Exception {
+  void aMultipartObjectIsReadWholeAndInRanges() throws Exception {
     UploadName upload = createUpload("key", Checksum.getDefaultInstance());
     List<Part> parts = putParts(upload);
     assertThat(blobs.uploads().parts(upload)).isEqualTo(parts);
@@ -105,7 +99,6 @@ final class ObjectsIT {
     ByteArrayOutputStream range = new ByteArrayOutputStream();
     blobs.get(bucket, "key", PART - 2, 5, range);
     assertThat(range.toByteArray()).isEqualTo(Arrays.copyOfRange(bytes, PART - 2, PART + 3));
-    assertThat(sha256ForOlderClients("key")).isEqualTo(digest("SHA-256", bytes));
   }
 
   /** The node's checksum of a single part with all bytes is the reference. */
@@ -269,19 +262,6 @@ final class ObjectsIT {
             .execute(Stream.concat(Stream.of(arguments), common).toArray(String[]::new));
     assertThat(exit).as(text.toString()).isEqualTo(exitCode);
     return text.toString();
-  }
-
-  private byte[] sha256ForOlderClients(String key) {
-    ManagedChannel channel =
-        Grpc.newChannelBuilder(cluster.endpoints().getFirst(), InsecureChannelCredentials.create())
-            .build();
-    try {
-      GetBlobRequest request = GetBlobRequest.newBuilder().setBucket(bucket).setKey(key).build();
-      GetBlobResponse head = BlobsGrpc.newBlockingStub(channel).getBlob(request).next();
-      return head.getManifest().getSha256().toByteArray();
-    } finally {
-      channel.shutdownNow();
-    }
   }
 
   private UploadName createUpload(String key, Checksum checksum) {

@@ -169,7 +169,7 @@ final class WideRequestsIT {
   void grpcOnThePortsBetweenNodes() throws Exception {
     byte[] wide = unknownFields(800_000);
     String[] rejections = {"UNAUTHENTICATED", "PERMISSION_DENIED", "FAILED_PRECONDITION"};
-    assertCallsSurvive(PORTS.peer(), "trivet.peer.v1.Peers/Propose", wide, rejections);
+    assertCallsSurvive(PORTS.peer(), "trivet.peer.v1.Peers/ProposeMany", wide, rejections);
     assertCallsSurvive(
         PORTS.raft(), "ratis.grpc.RaftServerProtocolService/requestVote", wide, rejections);
   }

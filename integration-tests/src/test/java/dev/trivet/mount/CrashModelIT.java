@@ -11,10 +11,7 @@ import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Release;
-import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Durability;
-import dev.trivet.proto.log.MutateVolume;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.testing.Seeds;
 import java.time.Clock;
 import java.time.Duration;
@@ -131,7 +128,6 @@ final class CrashModelIT {
         node.newVolume(
             0, isDurableOnClose ? Durability.DURABILITY_CLOSE : Durability.DURABILITY_FSYNC);
     FaultyChannel channel = new FaultyChannel(node.client().channel());
-    channel.isLegacy = isDurableOnClose && random.nextBoolean();
     Random losses = new Random(random.nextLong());
     channel.losesResponse = () -> losses.nextInt(30) == 0;
     FileModel model = new FileModel();
@@ -145,9 +141,7 @@ final class CrashModelIT {
     node.clean();
     try (TestMount next = new TestMount(node, volume)) {
       assertThat(model.allows(next)).withFailMessage(NOT_A_PREFIX).isTrue();
-      if (channel.isLegacy) {
-        assertThat(channel.mutations()).allMatch(request -> requiredLevel(request) <= 1);
-      } else if (unmounted != null) {
+      if (unmounted != null) {
         assertThat(next.tree()).isEqualTo(unmounted);
       }
     }
@@ -197,11 +191,5 @@ final class CrashModelIT {
         random.nextBoolean() ? 2000 : 1 << 20,
         lingers.get(random.nextInt(lingers.size())),
         Clock.systemUTC());
-  }
-
-  private static int requiredLevel(MutateRequest request) {
-    MutateVolume.Builder mutation =
-        MutateVolume.newBuilder().addAllOperations(request.getOperationsList());
-    return FeatureLevel.requiredBy(Command.newBuilder().setMutateVolume(mutation).build());
   }
 }

@@ -27,7 +27,7 @@ final class DelegatedVolumeIT extends SharedVolumeIT {
 
   /** The release may have to be built first. */
   @ParameterizedTest
-  @EnumSource(from = "V0_3")
+  @EnumSource(from = "V0_6")
   @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aReleasedMountJoinsAnOwnerAndKeepsTheGuarantees(Release release, @TempDir Path build)
       throws Exception {

@@ -6,7 +6,6 @@ import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
-import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.sharing.MountUpdate;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -46,9 +45,6 @@ final class FaultyChannel extends Channel implements SessionTransport.Intercepto
 
   /** May replace each response. */
   volatile UnaryOperator<Object> response = each -> each;
-
-  /** Whether the cluster appears to be at feature level 1. */
-  volatile boolean isLegacy;
 
   /** If false, uploads and fsyncs get faults too. Must be set before the mount is opened. */
   volatile boolean hasFrames = true;
@@ -215,9 +211,7 @@ final class FaultyChannel extends Channel implements SessionTransport.Intercepto
     @Override
     public void onMessage(A response) {
       isLost = response instanceof MutateResponse && losesResponse.getAsBoolean();
-      if (isLegacy && response instanceof SessionResponse session) {
-        super.onMessage(cast(session.toBuilder().setFeatureLevel(1).build()));
-      } else if (!isLost) {
+      if (!isLost) {
         super.onMessage(cast(FaultyChannel.this.response.apply(response)));
       }
     }

@@ -53,7 +53,7 @@ final class FsyncBesideWritesTest {
 
   @Test
   void fewerThanOnePercentOfALogsFsyncsGoThroughRaftBesideCheckpoints() throws IOException {
-    try (Database database = new Database(3, FeatureLevel.HIGHEST, Duration.ofMillis(10))) {
+    try (Database database = new Database(3, Duration.ofMillis(10))) {
       AtomicInteger fsyncs = new AtomicInteger();
       CompletableFuture<Void> checkpoints =
           InProcessMounts.inBackground(
@@ -79,7 +79,7 @@ final class FsyncBesideWritesTest {
 
   @Test
   void anExtentThatOnlyTheJournalNamesIsReplayedTwoHoursAfterACrash() throws IOException {
-    try (Database database = new Database(1, FeatureLevel.HIGHEST, TestMount.NEVER)) {
+    try (Database database = new Database(1, TestMount.NEVER)) {
       database.journalAnExtent();
       database.mount.state.close();
 
@@ -92,7 +92,7 @@ final class FsyncBesideWritesTest {
   @Tag("long")
   @Test
   void aBusyJournalIsReplacedAfterHalfAnHour() throws IOException {
-    try (Database database = new Database(1, FeatureLevel.HIGHEST, TestMount.NEVER)) {
+    try (Database database = new Database(1, TestMount.NEVER)) {
       long epoch = database.epoch();
       int seconds = 0;
       // Each step is too short for the journal to count as idle.
@@ -111,7 +111,7 @@ final class FsyncBesideWritesTest {
 
   @Test
   void anUploadThatOnlyTheJournalsTermsStillAllowMustExist() throws IOException {
-    try (Database database = new Database(1, FeatureLevel.HIGHEST, TestMount.NEVER)) {
+    try (Database database = new Database(1, TestMount.NEVER)) {
       database.skip(Duration.ofMillis(1));
       database.mount.state.changes().drain();
       JournalRecord journal = database.read(Journals::unclosed).getFirst();
@@ -141,21 +141,8 @@ final class FsyncBesideWritesTest {
   }
 
   @Test
-  void extentsGoThroughRaftUntilTheUpgradeIsFinalized() throws IOException {
-    try (Database database = new Database(1, FeatureLevel.LAYOUT, TestMount.NEVER)) {
-      database.overwrite(FEW_PAGES);
-      assertThat(database.commit()).isFalse();
-
-      database.propose(FeatureLevel.raiseTo(FeatureLevel.LARGE_DATA));
-
-      database.journalAnExtent();
-      database.assertSurvivesCrash();
-    }
-  }
-
-  @Test
   void aFenceHasTheJournalReplayedUnderItsMountWhichThenUsesTheNewEpoch() throws IOException {
-    try (Database database = new Database(3, FeatureLevel.HIGHEST, TestMount.NEVER)) {
+    try (Database database = new Database(3, TestMount.NEVER)) {
       database.journalAnExtent();
       Command.Builder create = Command.newBuilder();
       for (ApiNode node : database.cluster.nodes) {
@@ -202,10 +189,10 @@ final class FsyncBesideWritesTest {
     private final int[] tableSeeds = new int[TABLE_PAGES];
     private int commits;
 
-    Database(int nodes, int featureLevel, Duration linger) throws IOException {
-      cluster = new ApiCluster(Collections.nCopies(nodes, TokenKind.SIMPLE), featureLevel);
+    Database(int nodes, Duration linger) throws IOException {
+      cluster = new ApiCluster(Collections.nCopies(nodes, TokenKind.SIMPLE));
       node = cluster.leader();
-      propose(FeatureLevel.raiseTo(featureLevel));
+      propose(FeatureLevel.raiseTo(FeatureLevel.HIGHEST));
       client = TestClients.connect(List.of(cluster.endpoints().split(",", -1)));
       await().ignoreException(TrivetException.class).until(() -> client.volumes().list().isEmpty());
       var _ = client.volumes().create(VOLUME, 0, false);

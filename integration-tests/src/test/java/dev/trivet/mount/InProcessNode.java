@@ -46,13 +46,9 @@ final class InProcessNode implements AutoCloseable {
   private final AtomicInteger volumes = new AtomicInteger();
 
   InProcessNode() throws IOException {
-    this(FeatureLevel.HIGHEST);
-  }
-
-  InProcessNode(int featureLevel) throws IOException {
-    cluster = new ApiCluster(List.of(TokenKind.SIMPLE), featureLevel);
+    cluster = new ApiCluster(List.of(TokenKind.SIMPLE));
     node = cluster.leader();
-    var _ = node.replica.propose(FeatureLevel.raiseTo(featureLevel)).join();
+    var _ = node.replica.propose(FeatureLevel.raiseTo(FeatureLevel.HIGHEST)).join();
     InstantSource clock = InstantSource.system();
     sweeper = new ExtentGarbageCollector(node.local, node.store, node.replica, clock);
     sweeper.start();

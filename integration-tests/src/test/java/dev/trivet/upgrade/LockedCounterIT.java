@@ -49,7 +49,7 @@ final class LockedCounterIT {
   /** No mount may be fenced, and the programs never call fsync. */
   @Test
   void throughAnUpgradeOfNodesAndMountsAndAKilledLeader() throws Exception {
-    Version released = Version.released(Release.V0_4, directory);
+    Version released = Version.released(Release.V0_6, directory);
     try (Nodes nodes = newNodes();
         TrivetClient client = connect(nodes);
         LockedCounter counter = new LockedCounter(directory, VOLUME, /* syncs= */ false)) {
@@ -67,9 +67,8 @@ final class LockedCounterIT {
         counter.awaitProgress(NAMES);
       }
       assertThat(client.settings().finalizeUpgrade().getPreviousLevel())
-          .isEqualTo(Release.V0_4.featureLevel);
+          .isEqualTo(Release.V0_6.featureLevel);
       counter.awaitProgress(NAMES);
-      assertThat(requestsForLocksInMemory(nodes)).isZero();
 
       counter.stop("n1");
       counter.start("n1", current, nodes.endpoints());

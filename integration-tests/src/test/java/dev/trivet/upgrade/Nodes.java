@@ -6,11 +6,15 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.collect.Maps;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.node.bootstrap.Identity;
+import dev.trivet.node.bootstrap.IdentityFile;
+import dev.trivet.peer.Member;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,6 +41,25 @@ final class Nodes implements AutoCloseable {
 
   List<String> endpoints() {
     return processes.values().stream().map(NodeProcess::endpoint).toList();
+  }
+
+  /** Makes the nodes the members of a new cluster that begins at a feature level. */
+  void bootstrapAt(int featureLevel) throws IOException {
+    List<Member> members = new ArrayList<>();
+    addresses.forEach(
+        (name, at) ->
+            members.add(
+                new Member(
+                    name,
+                    "%016x".formatted(members.size() + 1),
+                    at.raft(),
+                    at.peer(),
+                    at.client(),
+                    Member.Role.VOTER)));
+    for (Member member : members) {
+      new IdentityFile(Files.createDirectories(get(member.name()).folder()))
+          .write(new Identity(member, "00000000000000c1", members, false, featureLevel));
+    }
   }
 
   void start(String name, Version version) throws IOException {

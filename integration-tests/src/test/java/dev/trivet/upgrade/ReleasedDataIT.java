@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.chaos.environment.JournalCounters;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.session.SessionGrant;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.NodeProcess;
 import dev.trivet.proto.api.FinalizeUpgradeResponse;
+import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.upgrade.LevelSevenData.Stage;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,18 +38,15 @@ final class ReleasedDataIT {
     try (Nodes nodes = Fixture.unpack(Release.V0_1, directory)) {
       nodes.start(Fixture.NODE, Version.current());
       nodes.awaitReady();
-      SampleData.verify(nodes.endpoints());
 
+      SampleData.verify(nodes.endpoints());
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        Upgrades.assertLevelZero(root);
-        FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
-        assertThat(response.getPreviousLevel()).isZero();
-        assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
-        Upgrades.updateVolume(root);
+        assertOldMountIsRejected(root);
+        assertFinalized(root);
       }
       SampleData.verify(nodes.endpoints());
-
       nodes.restart(Fixture.NODE, Version.current());
+
       SampleData.verify(nodes.endpoints());
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
         assertThat(root.cluster().status().getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
@@ -61,7 +62,7 @@ final class ReleasedDataIT {
       verifyLevelTwo(nodes);
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root, Release.V0_2);
+        assertFinalized(root);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -73,18 +74,22 @@ final class ReleasedDataIT {
   void aDataDirectoryWithAnOpenJournalKeepsEveryFsync() throws Exception {
     try (Nodes nodes = Fixture.unpack(Release.V0_3, directory)) {
       nodes.start(Fixture.NODE, Version.current());
+      List<String> repository = Fixture.unpackRepository(Release.V0_3, directory);
       nodes.awaitReady();
       verifyLevelSix(nodes);
-      assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
-          .as("entries that only the journal held")
-          .isPositive();
+      assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root, Release.V0_3);
+        assertFinalized(root);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
       verifyLevelSix(nodes);
+      // The new backup raises the repository from format 1, and the release's backup stays intact.
+      run(nodes, repository, "backup", "create");
+      run(nodes, repository, "backup", "verify");
+      run(nodes, repository, "backup", "create", "--keep", "1");
+      run(nodes, repository, "backup", "verify");
     }
   }
 
@@ -96,12 +101,10 @@ final class ReleasedDataIT {
       nodes.awaitReady();
       verifyLevelSeven(nodes, Stage.CRASH);
       LevelSevenData.verifyPack(nodes.endpoints());
-      assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
-          .as("entries that only the journals held")
-          .isPositive();
+      assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root, Release.V0_4);
+        assertFinalized(root);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -120,12 +123,10 @@ final class ReleasedDataIT {
       List<String> repository = Fixture.unpackRepository(release, directory);
       nodes.awaitReady();
       verifyLevelEight(nodes);
-      assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
-          .as("entries that only the journals held")
-          .isPositive();
+      assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root, release);
+        assertFinalized(root);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -183,7 +184,7 @@ final class ReleasedDataIT {
         assertThatThrownBy(() -> root.keys().put(key, key))
             .isInstanceOfSatisfying(
                 TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.STANDBY));
-        assertFinalized(root, release);
+        assertFinalized(root);
         run(nodes, List.of(), "standby", "promote");
         var _ = root.keys().put(key, key);
       }
@@ -194,10 +195,29 @@ final class ReleasedDataIT {
     }
   }
 
-  private static void assertFinalized(TrivetClient root, Release release) {
+  /** The node has raised the level of an earlier release before it served. */
+  private static void assertFinalized(TrivetClient root) {
     FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
-    assertThat(response.getPreviousLevel()).isEqualTo(release.featureLevel);
+    assertThat(response.getPreviousLevel()).isEqualTo(ServedLevel.LOWEST);
     assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
+  }
+
+  /** Sends what the mounts of 0.2.0 to 0.4.0 send. */
+  private static void assertOldMountIsRejected(TrivetClient root) {
+    OpenSessionRequest request =
+        SessionGrant.request(SampleData.VOLUME, "old", Duration.ofMinutes(1))
+            .setCanShare(true)
+            .build();
+    assertThatThrownBy(
+            () -> SessionGrant.open(root.channel(), request, Duration.ZERO, System::nanoTime))
+        .hasMessageContaining("this mount is too old");
+  }
+
+  /** The journals of a crashed release are replayed at the level that the node has raised. */
+  private static void assertReplayed() throws IOException {
+    assertThat(JournalCounters.at(Fixture.ADDRESSES.client()).replayedEntries())
+        .as("entries that only the journals held")
+        .isPositive();
   }
 
   /** Returns the output of a command, which must succeed. */

@@ -7,15 +7,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.chaos.environment.JournalCounters;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.internal.session.SessionGrant;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.layout.MemberShare;
 import dev.trivet.proto.log.ClusterSettings;
 import dev.trivet.state.cluster.FeatureLevel;
-import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,8 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Three nodes move from a release to this version, back, and forward again, under load. */
 @Tag("long")
@@ -48,39 +48,69 @@ final class RollingUpgradeIT {
   private Path directory;
 
   @Test
-  void anUpgradeFromLevelZeroLosesNothingAndStopsNoNode() throws Exception {
-    Version released = Version.released(Release.V0_1, directory);
+  void anOlderReleaseIsUpgradedWithAStopAndOnlySo() throws Exception {
+    Version released = Version.released(Release.V0_5, directory);
     Version current = Version.current();
     try (Nodes nodes = newNodes()) {
       startAll(nodes, released);
       SampleData.write(nodes.endpoints());
-      try (Load load = new Load(nodes.endpoints())) {
-        load.awaitProgress();
-        nodes.restart("n1", current);
-        checkMixed(nodes, load, "n1", "n2");
-        nodes.restart("n2", current);
-        checkMixed(nodes, load, "n2", "n3");
-        nodes.restart("n3", current);
-        load.awaitProgress();
 
-        restartAll(nodes, load, released);
-        verifySampleOnEachNode(nodes);
+      nodes.stop("n1");
+      nodes.start("n1", current);
+      await().atMost(Nodes.LIMIT).until(() -> !nodes.get("n1").isRunning());
+      assertThat(nodes.log("n1")).contains("runs a version before 0.6.0");
+      nodes.start("n1", released);
+      nodes.awaitReady();
+      SampleData.verifyAsRoot(nodes.endpoints());
 
-        restartAll(nodes, load, current);
-        try (TrivetClient root = connect(nodes, "n1")) {
-          Upgrades.assertLevelZero(root);
-          assertThat(Upgrades.finalizeUpgrade(root).getFeatureLevel())
-              .isEqualTo(FeatureLevel.HIGHEST);
-          Upgrades.updateVolume(root);
-        }
+      for (String name : NAMES) {
+        assertThat(nodes.get(name).stop()).isZero();
+      }
+      // A lost server does not hold the upgrade up.
+      nodes.start("n1", current);
+      nodes.start("n2", current);
+      await().atMost(Nodes.LIMIT).until(nodes.get("n1")::isReady);
+      nodes.start("n3", current);
+      nodes.awaitReady();
+
+      for (String endpoint : nodes.endpoints()) {
+        SampleData.verifyAsRoot(List.of(endpoint));
+      }
+      try (TrivetClient root = connect(nodes, "n3")) {
+        assertThat(Upgrades.finalizeUpgrade(root).getPreviousLevel()).isEqualTo(ServedLevel.LOWEST);
+      }
+    }
+  }
+
+  /** The first node of this version finalizes the earlier upgrade, and can still go back. */
+  @Test
+  void anUpgradeFromTheLastReleaseWorksAlthoughItWasNeverFinalized() throws Exception {
+    Version released = Version.released(Release.V0_6, directory);
+    try (Nodes nodes = newNodes()) {
+      nodes.bootstrapAt(Release.V0_5.featureLevel);
+      startAll(nodes, released);
+      SampleData.write(nodes.endpoints());
+      try (Load load = new Load(nodes.endpoints());
+          TrivetClient root = connect(nodes, "n2")) {
         load.awaitProgress();
+        assertThatThrownBy(root.cluster()::requireSupported)
+            .hasMessageContaining("at feature level 8");
+        OpenSessionRequest mount =
+            SessionGrant.request("other", "test", Duration.ofSeconds(3)).build();
+        var _ = root.volumes().create("other", 0, false);
+        assertThatThrownBy(
+                () -> SessionGrant.open(root.channel(), mount, Nodes.LIMIT, System::nanoTime))
+            .hasMessageContaining("at feature level 8");
 
-        checkNoDowngrade(nodes, released, "3");
+        nodes.restart("n1", Version.current());
         load.awaitProgress();
-
+        nodes.restart("n1", released);
+        load.awaitProgress();
         load.stop();
-        verifySampleOnEachNode(nodes);
+
+        assertThat(root.cluster().status().getFeatureLevel()).isEqualTo(ServedLevel.LOWEST);
         for (String endpoint : nodes.endpoints()) {
+          SampleData.verifyAsRoot(List.of(endpoint));
           load.verify(List.of(endpoint));
         }
       }
@@ -89,31 +119,8 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void anUpgradeFromLevelTwoLosesNothingAndStopsNoNode() throws Exception {
-    upgradeUnderLoad(Release.V0_2);
-  }
-
-  @Test
-  void anUpgradeFromLevelSixLosesNothingAndStopsNoNode() throws Exception {
-    upgradeUnderLoad(Release.V0_3);
-  }
-
-  @Test
-  void anUpgradeFromLevelSevenLosesNothingAndStopsNoNode() throws Exception {
-    upgradeUnderLoad(Release.V0_4);
-  }
-
-  @Test
-  void anUpgradeFromLevelEightLosesNothingAndStopsNoNode() throws Exception {
-    upgradeUnderLoad(Release.V0_5);
-  }
-
-  @Test
-  void anUpgradeFromLevelNineLosesNothingAndStopsNoNode() throws Exception {
-    upgradeUnderLoad(Release.V0_6);
-  }
-
-  private void upgradeUnderLoad(Release release) throws Exception {
+  void anUpgradeFromTheLastReleaseLosesNothingAndStopsNoNode() throws Exception {
+    Release release = Release.V0_6;
     Version released = Version.released(release, directory);
     Version current = Version.current();
     try (Nodes nodes = newNodes()) {
@@ -152,9 +159,9 @@ final class RollingUpgradeIT {
     }
   }
 
-  @ParameterizedTest
-  @EnumSource(names = "V0_1", mode = EnumSource.Mode.EXCLUDE)
-  void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade(Release release) throws Exception {
+  @Test
+  void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade() throws Exception {
+    Release release = Release.V0_6;
     assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     var _ = ForeignProgram.PSQL.require();
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -184,14 +191,8 @@ final class RollingUpgradeIT {
         awaitProgress(onOldMount, onNewMount);
       }
       for (String endpoint : nodes.endpoints()) {
-        if (release.featureLevel < FeatureLevel.REPLICATED_JOURNAL) {
-          assertThat(JournalCounters.at(endpoint).appends())
-              .as("appends before finalizing")
-              .isZero();
-        } else {
-          await("appends before finalizing")
-              .until(() -> JournalCounters.at(endpoint).appends() > 0);
-        }
+
+        await("appends before finalizing").until(() -> JournalCounters.at(endpoint).appends() > 0);
       }
 
       assertThat(client.settings().finalizeUpgrade().getFeatureLevel())
@@ -219,7 +220,7 @@ final class RollingUpgradeIT {
 
   @Test
   void aGrownClusterHealsWithMixedVersionsAndIsFinalizedWithoutItsLostMember() throws Exception {
-    Version released = Version.released(Release.V0_3, directory);
+    Version released = Version.released(Release.V0_6, directory);
     try (Nodes nodes = newNodes();
         Nodes added = new Nodes(directory, Map.of("n4", NodeProcess.Addresses.free()));
         TrivetClient root = SampleData.root(nodes.endpoints())) {
@@ -285,37 +286,13 @@ final class RollingUpgradeIT {
     nodes.start("n3", released);
     await().atMost(Nodes.LIMIT).until(() -> !nodes.get("n3").isRunning());
     assertThat(nodes.get("n3").awaitEnd()).isEqualTo(ErrorCode.DATA_TOO_NEW.exitCode());
-    // A release looks at the tables before the format, and level 7 creates one for existing data.
-    // Release 0.1.0 passes on the message of RocksDB.
+    // A release looks at the tables before the format.
     assertThat(nodes.log("n3"))
         .containsAnyOf(
             "has format " + NEWEST_FORMAT + ", this version reads " + readable,
-            readable.equals("3")
-                ? "Column families not opened"
-                : "has tables that this version does not know");
+            "has tables that this version does not know");
     nodes.start("n3", Version.current());
     nodes.awaitReady();
-  }
-
-  /** With either version as leader, the load continues and nothing of level 1 is accepted. */
-  private static void checkMixed(Nodes nodes, Load load, String upgraded, String old)
-      throws IOException {
-    try (TrivetClient atUpgraded = connect(nodes, upgraded);
-        TrivetClient atOld = connect(nodes, old)) {
-      for (String leader : List.of(old, upgraded)) {
-        makeLeader(atUpgraded, leader);
-        load.awaitProgress();
-        Upgrades.assertRejected(
-            () -> Upgrades.finalizeUpgrade(atUpgraded), ErrorCode.MEMBER_TOO_OLD);
-        Upgrades.assertLevelZero(atUpgraded);
-        assertThatThrownBy(() -> Upgrades.finalizeUpgrade(atOld))
-            .satisfies(
-                e ->
-                    assertThat(Status.fromThrowable(e).getCode())
-                        .isEqualTo(Status.Code.UNIMPLEMENTED));
-        SampleData.verify(List.of(nodes.get(leader).endpoint()));
-      }
-    }
   }
 
   static void makeLeader(TrivetClient root, String name) {
@@ -337,12 +314,6 @@ final class RollingUpgradeIT {
     for (String name : NAMES) {
       nodes.restart(name, version);
       load.awaitProgress();
-    }
-  }
-
-  private static void verifySampleOnEachNode(Nodes nodes) throws IOException {
-    for (String endpoint : nodes.endpoints()) {
-      SampleData.verify(List.of(endpoint));
     }
   }
 

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * and the payload (4 bytes), and the payload.
  */
 public final class Frames {
-  /** A valid HTTP request, so that an older node or a proxy responds at once. */
+  /** A valid HTTP request, so that a proxy responds at once. */
   public static final String PREFACE =
       "GET /trivet/frames/1 HTTP/1.1\r\nHost: trivet\r\nConnection: close\r\n\r\n";
 

@@ -10,9 +10,6 @@ public final class DelegationRules {
   /** The most inodes in one offer or recall, and the most ranges in one return. */
   public static final int MAX_AT_ONCE = 1024;
 
-  /** The feature level from which single inodes can be stalled, returned out of turn or kept. */
-  public static final int STALLS_LEVEL = 8;
-
   /** The text is part of the protocol, because a stored rejection has only a code and a text. */
   private static final String PREFIX = "another mount owns inode ";
 

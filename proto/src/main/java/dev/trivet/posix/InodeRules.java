@@ -10,8 +10,6 @@ public final class InodeRules {
   /** The inode number of a volume's root directory. */
   public static final long ROOT = 1;
 
-  private static final int BIRTH_TIME_LEVEL = 7;
-
   private InodeRules() {}
 
   /** Rejects an invalid name, type or target of a new file. */
@@ -54,19 +52,8 @@ public final class InodeRules {
     }
   }
 
-  /** Whether a cluster at this feature level stores birth times. */
-  public static boolean storesBirthTimes(int featureLevel) {
-    return featureLevel >= BIRTH_TIME_LEVEL;
-  }
-
-  /** The attributes of a new inode without a birth time. */
+  /** The attributes of a new inode; see inode(7) for its group. */
   public static Attributes newInode(MakeNode node, Attributes parent, long number, long nowNanos) {
-    return newInode(node, parent, number, nowNanos, 0);
-  }
-
-  /** The attributes of a new inode at a feature level; see inode(7) for its group. */
-  public static Attributes newInode(
-      MakeNode node, Attributes parent, long number, long nowNanos, int featureLevel) {
     int type = type(node);
     boolean inheritsGroup = (parent.getMode() & Modes.SET_GROUP_ID) != 0;
     int inherited = type == Modes.DIRECTORY && inheritsGroup ? Modes.SET_GROUP_ID : 0;
@@ -83,7 +70,7 @@ public final class InodeRules {
         .setAccessTimeNanos(nowNanos)
         .setModifyTimeNanos(nowNanos)
         .setChangeTimeNanos(nowNanos)
-        .setBirthTimeNanos(storesBirthTimes(featureLevel) ? nowNanos : 0)
+        .setBirthTimeNanos(nowNanos)
         .build();
   }
 

@@ -7,7 +7,6 @@ import dev.trivet.extents.ExtentStorage;
 import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.standby.StandbyState;
 import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.ReadView;
@@ -97,7 +96,7 @@ public final class Cleaner {
   /**
    * Reads one page of slices, or writes one extent and waits for its command.
    *
-   * @return false if there is nothing to do now, as on a follower or below feature level 2
+   * @return false if there is nothing to do now, as on a follower
    * @throws TrivetException if an upload or a command failed; the volume is retried later
    */
   public boolean step() {
@@ -115,14 +114,12 @@ public final class Cleaner {
 
   private boolean stepRewriting() {
     Instant now = clock.instant();
-    int level;
     try (ReadView view = store.view()) {
       if (now.isBefore(rewritingPausedUntil)
           || !SpaceIndex.isComplete(view)
           || StandbyState.isActive(view)) {
         return false;
       }
-      level = FeatureLevel.in(view);
     }
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room().isNearlyFull();
     long movedBefore = copier.movedBytes();
@@ -130,8 +127,7 @@ public final class Cleaner {
       // A rescue frees nothing while the lost data is still referenced.
       boolean hasWork =
           (!isShortOfSpace && rescue.step(now))
-              || (level >= FeatureLevel.VERSION_0_5
-                  && eraser.step(now, isShortOfSpace ? Mode.SHORT_OF_SPACE : Mode.AT_REST));
+              || eraser.step(now, isShortOfSpace ? Mode.SHORT_OF_SPACE : Mode.AT_REST);
       rewritingFailures = 0;
       return hasWork;
     } catch (TrivetException e) {
@@ -220,7 +216,7 @@ public final class Cleaner {
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {
-      if (FeatureLevel.in(view) < FeatureLevel.EXTENDED_STORAGE || StandbyState.isActive(view)) {
+      if (StandbyState.isActive(view)) {
         return null;
       }
       job = schedule.next(view, now, isShortOfSpace);

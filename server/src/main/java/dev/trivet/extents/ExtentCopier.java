@@ -80,9 +80,6 @@ public final class ExtentCopier {
 
   /** Appends a node's entire copy, and returns its CRC64. */
   private long download(Member holder, ExtentId id, long size, ExtentWriter writer) {
-    if (!local.peersServeFrames()) {
-      return reads.read(holder, id, 0, 0, paced(writer::append));
-    }
     ExtentDownload download = new ExtentDownload(id.toByteString(), size, local.priority());
     boolean hasMore;
     do {

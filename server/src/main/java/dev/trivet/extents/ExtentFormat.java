@@ -6,7 +6,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.io.Chunk;
 import dev.trivet.frames.ExtentFrames;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,15 +58,12 @@ final class ExtentFormat {
   private ExtentFormat() {}
 
   /**
-   * The version to write: every build that may join at this feature level can read it.
+   * The version to write.
    *
    * @param knownBytes the payload has at least this size
    */
-  static int versionAt(int featureLevel, long knownBytes) {
-    if (featureLevel >= FeatureLevel.LARGE_DATA && knownBytes >= MIN_PADDED_BYTES) {
-      return VERSION;
-    }
-    return featureLevel >= FeatureLevel.EXTENDED_STORAGE ? COMPACT_VERSION : 1;
+  static int versionFor(long knownBytes) {
+    return knownBytes >= MIN_PADDED_BYTES ? VERSION : COMPACT_VERSION;
   }
 
   static int payloadOffset(int version) {

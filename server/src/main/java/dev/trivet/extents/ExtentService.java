@@ -11,8 +11,6 @@ import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentReadRequest;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
-import dev.trivet.proto.peer.ExtentWrite;
-import dev.trivet.proto.peer.ExtentWritten;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -26,8 +24,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Serves this node's extents to the other nodes on the peer port. It does not consult the state: a
  * received extent stays on disk until a log command references it or the sweeper removes it.
  *
- * <p>Limits: writes and reads beyond a fixed number are rejected with {@code TOO_MANY_REQUESTS}. A
- * write holds one frame, plus what the connection's flow control admits.
+ * <p>Limits: writes and reads beyond a fixed number are rejected with {@code TOO_MANY_REQUESTS}.
  */
 public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private static final int MAX_WRITES = 128;
@@ -38,7 +35,6 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   private final Semaphore writes = new Semaphore(MAX_WRITES);
   private final Semaphore reads = new Semaphore(MAX_READS);
   private final LongAdder framedBytes = new LongAdder();
-  private final LongAdder grpcBytes = new LongAdder();
 
   public ExtentService(LocalExtents local) {
     this.local = local;
@@ -52,19 +48,6 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
   /** The bytes of uploads that other nodes have sent in frames. */
   public long framedBytes() {
     return framedBytes.sum();
-  }
-
-  /** The bytes of uploads that other nodes have sent over gRPC. */
-  public long grpcBytes() {
-    return grpcBytes.sum();
-  }
-
-  @Override
-  public StreamObserver<ExtentWrite> write(StreamObserver<ExtentWritten> response) {
-    ServerCallStreamObserver<ExtentWritten> call = serverCall(response);
-    WriteCall writing = new WriteCall(new IncomingCopy(local, writes), call, grpcBytes);
-    call.setOnCancelHandler(writing::abandon);
-    return writing;
   }
 
   @Override

@@ -241,7 +241,7 @@ final class ExtentWriter implements AutoCloseable {
 
   private Format chooseFormat(int knownBytes) {
     if (format == null) {
-      int version = owner.formatVersion(knownBytes);
+      int version = ExtentFormat.versionFor(knownBytes);
       format = new Format(version, new BlockChecksums(ExtentFormat.blockBytes(version)));
     }
     return format;

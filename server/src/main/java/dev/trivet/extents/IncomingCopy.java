@@ -9,8 +9,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copy of an upload that another node is sending, over frames or gRPC. It can be used for one
- * upload after another, and must be abandoned after any failure. Used by one thread at a time.
+ * The copy of an upload that another node is sending. It can be used for one upload after another,
+ * and must be abandoned after any failure. Used by one thread at a time.
  */
 final class IncomingCopy {
   private final LocalExtents local;

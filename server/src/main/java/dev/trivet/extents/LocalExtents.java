@@ -8,7 +8,6 @@ import dev.trivet.extents.ExtentIndex.Copy;
 import dev.trivet.extents.io.CommitPriority;
 import dev.trivet.peer.frames.BufferQuota;
 import dev.trivet.state.ExtentPresence;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
 import java.io.IOException;
@@ -27,7 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +66,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
   private final ReentrantLock renaming = new ReentrantLock();
 
   private final OpenExtents open = OpenExtents.withinDescriptorLimit();
-  private volatile IntSupplier featureLevel = () -> 0;
   private volatile boolean isClosed;
 
   private LocalExtents(Path directory, DiskSpace space, Disk disk) {
@@ -173,20 +170,6 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     Set<ExtentId> taken = new HashSet<>();
     sought.drainTo(taken);
     return taken;
-  }
-
-  /** Selects the format of new files by the cluster's feature level; until then, the oldest. */
-  public void follow(IntSupplier clusterFeatureLevel) {
-    featureLevel = clusterFeatureLevel;
-  }
-
-  int formatVersion(long knownBytes) {
-    return ExtentFormat.versionAt(featureLevel.getAsInt(), knownBytes);
-  }
-
-  /** Whether every member serves frames on its peer port. */
-  boolean peersServeFrames() {
-    return featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA;
   }
 
   /** Shared by all background work of this node. */

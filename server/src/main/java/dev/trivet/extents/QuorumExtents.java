@@ -183,10 +183,7 @@ public final class QuorumExtents implements ExtentStorage {
       }
       for (Member other : network.others()) {
         if (target.includes(other)) {
-          destinations.add(
-              local.peersServeFrames()
-                  ? new FramedDestination(network, other, stall)
-                  : new PeerDestination(network, other, stall, MAX_UPLOAD));
+          destinations.add(new FramedDestination(network, other, stall));
         }
       }
       ExtentHeader header =

@@ -4,10 +4,9 @@
  *
  * <p>Start reading at {@code ExtentStorage} and its implementation {@code QuorumExtents}. {@code
  * QuorumUpload} cuts an upload into chunks, which the package {@code quorum} sends to the holders.
- * There, {@code FramedRequests} receives them; {@code PeerDestination} and {@code WriteCall} use
- * gRPC for older nodes. Reads use {@code LocalExtents}, and {@code PeerReads} if the local copy is
- * missing or damaged. {@code ExtentFormat} is the file layout, and {@code ExtentService} serves the
- * other nodes.
+ * There, {@code FramedRequests} receives them. Reads use {@code LocalExtents}, and {@code
+ * PeerReads} if the local copy is missing or damaged. {@code ExtentFormat} is the file layout, and
+ * {@code ExtentService} serves the other nodes.
  *
  * <p>In the background, {@code MissingFetcher} copies the extents that this node lacks, {@code
  * Scrubber} verifies checksums, and {@code ExtentGarbageCollector} unlinks unreferenced files. Each

@@ -15,7 +15,6 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.StoreException;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -101,14 +100,14 @@ public final class JournalRecovery implements AutoCloseable {
   }
 
   /** Starts the work that is due at this log time. Call it often, on the leader. */
-  public void round(long nowMillis, List<Member> voters, int featureLevel) {
+  public void round(long nowMillis, List<Member> voters) {
     Set<Long> voterIds = voters.stream().map(Member::id).collect(Collectors.toSet());
     delays.retain(applied.get().unclosed().values());
     for (JournalRecord journal : applied.get().unclosed().values()) {
       boolean isDue =
           journal.getState() == JournalRecord.State.SEALED
               || nowMillis - journal.getUpdatedMillis() > IDLE_MILLIS
-              || isOld(journal, nowMillis, featureLevel)
+              || isOld(journal, nowMillis)
               || !voterIds.equals(Set.copyOf(journal.getHoldersList()));
       if (isDue && !delays.isBackingOff(journal) && active.add(journal.getEpoch())) {
         threads.execute(() -> recover(journal.getVolumeId(), journal.getEpoch()));
@@ -117,10 +116,9 @@ public final class JournalRecovery implements AutoCloseable {
   }
 
   /** A journal from before an upgrade is replaced too, by one that may name extents. */
-  private static boolean isOld(JournalRecord journal, long nowMillis, int featureLevel) {
-    return journal.hasExtentTerms()
-        ? nowMillis - journal.getExtentTerms().getOpenedMillis() > MAX_AGE_MILLIS
-        : featureLevel >= FeatureLevel.LARGE_DATA;
+  private static boolean isOld(JournalRecord journal, long nowMillis) {
+    return !journal.hasExtentTerms()
+        || nowMillis - journal.getExtentTerms().getOpenedMillis() > MAX_AGE_MILLIS;
   }
 
   private void recover(long volumeId, long epoch) {

@@ -5,7 +5,6 @@ import dev.trivet.proto.layout.LayoutMember;
 import dev.trivet.proto.layout.Move;
 import dev.trivet.proto.layout.Moves;
 import dev.trivet.proto.layout.UpdateMember;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import java.time.Duration;
@@ -61,8 +60,7 @@ public final class Coordinator {
       List<MemberView> views,
       Supplier<PartitionSizes> sizes,
       long healAfterMillis,
-      long nowMillis,
-      int featureLevel) {}
+      long nowMillis) {}
 
   /**
    * Since when a member has been reachable, or unreachable, and the epoch that it last reported.
@@ -180,8 +178,7 @@ public final class Coordinator {
     if (!current.obsolete().isEmpty()) {
       return command.setCancelMoves(Moves.newBuilder().addAllMoves(current.obsolete())).build();
     }
-    UpdateMember.Builder mark =
-        seen.featureLevel >= FeatureLevel.LARGE_DATA ? full.next(current, seen) : null;
+    UpdateMember.Builder mark = full.next(current, seen);
     if (mark != null) {
       return command(mark);
     }

@@ -5,7 +5,6 @@ import dev.trivet.proto.layout.LayoutMember;
 import dev.trivet.proto.layout.LayoutRecord;
 import dev.trivet.proto.layout.Move;
 import dev.trivet.proto.layout.SetZone;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.Partition;
 import java.util.ArrayList;
@@ -57,7 +56,7 @@ public final class MoveAdmission {
    *     if a receiver does not respond, or NO_SPACE
    */
   public static void requireDrainable(
-      String name, Layout layout, List<MemberView> views, PartitionSizes sizes, int featureLevel) {
+      String name, Layout layout, List<MemberView> views, PartitionSizes sizes) {
     Plan plan = Planner.plan(changed(layout, name, member -> member.setIsDraining(true)));
     if (!plan.irreplaceable().isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -74,8 +73,7 @@ public final class MoveAdmission {
                 growth.computeIfPresent(
                     move.getOutgoing(), (_, bytes) -> bytes - sizes.of(move.getPartition())));
     Map<String, Long> room = room(layout, views);
-    boolean fitsElsewhere =
-        featureLevel >= FeatureLevel.LARGE_DATA && fits(plan.layout(), views, sizes);
+    boolean fitsElsewhere = fits(plan.layout(), views, sizes);
     growth.forEach(
         (receiver, bytes) -> {
           Long left = room.get(receiver);

@@ -1,12 +1,11 @@
 package dev.trivet.node;
 
+import static dev.trivet.node.BootstrapServer.get;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.Suppliers;
-import com.google.common.base.Throwables;
 import dev.trivet.api.auth.Passwords;
 import dev.trivet.api.edge.Statuses;
-import dev.trivet.api.port.ClientPort;
 import dev.trivet.proto.etcd.AuthEnableRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.log.AddUser;
@@ -17,11 +16,9 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.AccessRules;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -36,12 +33,9 @@ import org.slf4j.LoggerFactory;
 final class AuthBootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(AuthBootstrap.class);
   private static final String ROOT = "root";
-  private static final Duration BACKOFF = Duration.ofMillis(100);
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final CommandLog log;
   private final Supplier<AccessRules> rules;
-  private volatile String obstacle = "";
 
   AuthBootstrap(CommandLog log, Supplier<AccessRules> rules) {
     this.log = log;
@@ -60,26 +54,12 @@ final class AuthBootstrap {
       return;
     }
     LOG.info(getMarker("AuthBootstrap.waiting"), "serving no client until authentication is on");
-    try (ClientPort port =
-            BootstrapServer.notServing(
-                options, () -> "waiting until authentication is on" + obstacle);
-        Passwords passwords = Passwords.configured()) {
-      port.start();
+    try (Passwords passwords = Passwords.configured()) {
       // A node that is only replaying its log must not spend its CPU time on this.
       Supplier<Future<HashedPassword>> hash =
           Suppliers.memoize(() -> passwords.hash(password))::get;
-      while (!isEnabled()) {
-        if (fatal.isDone()) {
-          Throwables.throwIfUnchecked(fatal.resultNow());
-          throw new IOException(fatal.resultNow());
-        }
-        try {
-          enable(hash);
-        } catch (ExecutionException | TimeoutException e) {
-          obstacle = ": " + (e.getCause() == null ? "timed out" : e.getCause().getMessage());
-        }
-        Thread.sleep(BACKOFF);
-      }
+      BootstrapServer.retryUntil(
+          this::isEnabled, "authentication is on", () -> enable(hash), options, fatal);
     }
   }
 
@@ -113,10 +93,5 @@ final class AuthBootstrap {
     LOG.info(
         getMarker("AuthBootstrap.enabled"),
         "enabled authentication, with root's password from --root-password-file");
-  }
-
-  private static <T> T get(Future<T> future)
-      throws ExecutionException, TimeoutException, InterruptedException {
-    return future.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

@@ -9,7 +9,6 @@ import dev.trivet.extents.Scrubber;
 import dev.trivet.extents.moves.PartitionMoves;
 import dev.trivet.extents.placement.Placement;
 import dev.trivet.metrics.MetricSource;
-import dev.trivet.node.bootstrap.Joining;
 import dev.trivet.replicate.server.Replica;
 import dev.trivet.store.Store;
 import java.time.InstantSource;
@@ -91,8 +90,6 @@ final class BackgroundDuties {
     node.own(new Admissions(replica, replica, copies, store)).start(runner);
     MemberReports reports = new MemberReports(storage.channels(), node.self(), below.report());
     node.own(new LayoutDuty(replica, replica, store, reports)).start(runner);
-    node.own(new Joining(node.trust(), node.self(), options.initial(), replica::members))
-        .start(runner);
   }
 
   private List<MetricSource> startForExtents() {

@@ -69,7 +69,7 @@ public final class JournalDuties implements AutoCloseable {
 
   private void round() throws IOException {
     if (replica.leadership().isSelf() && !applied.get().unclosed().isEmpty()) {
-      recovery.round(replica.clock().millis(), replica.voters(), replica.featureLevel());
+      recovery.round(replica.clock().millis(), replica.voters());
     }
     try {
       if (!segments.isIntact()) {

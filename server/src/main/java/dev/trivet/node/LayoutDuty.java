@@ -18,7 +18,6 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.Membership;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.layout.Layout;
@@ -89,13 +88,11 @@ final class LayoutDuty implements AutoCloseable {
       return;
     }
     long healAfterMillis;
-    int featureLevel;
     try (ReadView view = store.view()) {
       if (!Layout.exists(view)) {
         return;
       }
       healAfterMillis = Counter.HEAL_AFTER_MILLIS.in(view);
-      featureLevel = FeatureLevel.in(view);
     }
     if (leadership.term() != term) {
       term = leadership.term();
@@ -106,11 +103,7 @@ final class LayoutDuty implements AutoCloseable {
     List<MemberView> views = reports.views(membership.members());
     changeLayout(
         new Coordinator.Observation(
-            views,
-            sizes,
-            healAfterMillis,
-            TimeUnit.NANOSECONDS.toMillis(System.nanoTime()),
-            featureLevel));
+            views, sizes, healAfterMillis, TimeUnit.NANOSECONDS.toMillis(System.nanoTime())));
     VoterChange change = VoterChange.next(layout(), views, leadership.leader().name());
     if (change != null && mayChangeVoters && isStillLeader()) {
       voterChange = begin(change);

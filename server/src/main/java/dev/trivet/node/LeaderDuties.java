@@ -16,7 +16,6 @@ import dev.trivet.replicate.Leadership;
 import dev.trivet.replicate.SteadyClock;
 import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.backup.content.RestoreCleanup;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.keys.KeyQueries;
 import dev.trivet.state.leases.LeaseQueries;
@@ -163,18 +162,13 @@ final class LeaderDuties implements AutoCloseable {
 
   private ExpireDue.Builder expiry() {
     try (ReadView view = store.view()) {
-      boolean pausesBackfill =
-          mayPause(view) && !hasRoomForBackfill() && IndexBackfill.hasBacklog(view);
+      boolean pausesBackfill = !hasRoomForBackfill() && IndexBackfill.hasBacklog(view);
       return ExpireDue.newBuilder()
           .setLimit(EXPIRE_LIMIT)
           .setPausesBackfill(pausesBackfill)
-          .setPausesClones(pausesClones(view))
+          .setPausesClones(pausesClones())
           .setPausesMerge(pausesMerge(view));
     }
-  }
-
-  private static boolean mayPause(ReadView view) {
-    return FeatureLevel.in(view) >= FeatureLevel.VERSION_0_5;
   }
 
   private boolean hasRoomForBackfill() {
@@ -183,16 +177,15 @@ final class LeaderDuties implements AutoCloseable {
   }
 
   /** An unfilled clone is usable, because it reads the rows of its origin. */
-  private boolean pausesClones(ReadView view) {
+  private boolean pausesClones() {
     ExtentCapacity fullest = room;
-    return fullest != null && fullest.isNearlyFull() && mayPause(view);
+    return fullest != null && fullest.isNearlyFull();
   }
 
   private boolean pausesMerge(ReadView view) {
     ExtentCapacity fullest = room;
     return fullest != null
         && fullest.aboveHardLimit() < -MERGE_MARGIN_BYTES
-        && mayPause(view)
         && StandbyState.isMerging(view);
   }
 
@@ -244,7 +237,7 @@ final class LeaderDuties implements AutoCloseable {
   private boolean hasBacklog(ReadView view) {
     boolean hasDeletions =
         KeyQueries.hasCompactionBacklog(view)
-            || VolumeGarbageCollector.hasBacklog(view, pausesClones(view));
+            || VolumeGarbageCollector.hasBacklog(view, pausesClones());
     return (hasDeletions && !StandbyState.isActive(view))
         || (StandbyWork.hasBacklog(view) && !pausesMerge(view))
         || (hasRoomForBackfill() && IndexBackfill.hasBacklog(view));

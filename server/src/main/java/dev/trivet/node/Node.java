@@ -3,6 +3,7 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.ClientApi;
+import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.port.PortServices;
 import dev.trivet.common.PrivateDirectory;
 import dev.trivet.duties.DutyRunner;
@@ -14,6 +15,7 @@ import dev.trivet.node.bootstrap.DataDirectory;
 import dev.trivet.node.bootstrap.Identity;
 import dev.trivet.node.bootstrap.IdentityFile;
 import dev.trivet.node.bootstrap.InitialMember;
+import dev.trivet.node.bootstrap.Joining;
 import dev.trivet.node.generation.GenerationExchange;
 import dev.trivet.node.generation.GenerationGuard;
 import dev.trivet.node.generation.Generations;
@@ -70,7 +72,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Starts a node on its data directory, and blocks until it belongs to a cluster.
+   * Starts a node on its data directory, and blocks until it belongs to a cluster that has the
+   * feature level at which it serves.
    *
    * @param onFatal called on an error after which the process must exit; may be called more than
    *     once and from any thread
@@ -164,9 +167,7 @@ public final class Node implements AutoCloseable {
     Replica replica = replication.replica();
     DataLayer data = DataLayer.open(node, storage, replica, storage.fetcher()::isReconciled);
     GenerationExchange exchange =
-        node.own(
-            new GenerationExchange(
-                generations, storage.channels(), replica, replica::featureLevel));
+        node.own(new GenerationExchange(generations, storage.channels(), replica));
     PeerLayer peers =
         PeerLayer.start(
             node,
@@ -176,13 +177,18 @@ public final class Node implements AutoCloseable {
             data,
             List.of(joinService(identity, replication), exchange));
     exchange.start(node.runner());
-    List<MetricSource> metrics = BackgroundDuties.start(node, options, peers);
-    ApiLayer clients = ApiLayer.open(node, options, peers, ClientApi.WATCH_IDLE, commits::around);
-    metrics.forEach(clients.api().monitoring()::add);
+    node.own(new Joining(node.trust(), node.self(), options.initial(), replica::members))
+        .start(node.runner());
     if (!identity.isComplete()) {
       DataParts.sync(folder);
       new IdentityFile(folder).write(identity.complete());
     }
+    new LevelRaise(replica, new MemberReports(storage.channels(), node.self(), peers.report()))
+        .await(options, fatal);
+    data.journals().start(node.runner());
+    List<MetricSource> metrics = BackgroundDuties.start(node, options, peers);
+    ApiLayer clients = ApiLayer.open(node, options, peers, ClientApi.WATCH_IDLE, commits::around);
+    metrics.forEach(clients.api().monitoring()::add);
     if (rootPassword != null) {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }

@@ -28,7 +28,7 @@ public record PeerLayer(
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
   /**
-   * Opens the peer port, and starts the journals' duty, which needs it.
+   * Opens the peer port.
    *
    * @param joinServices those that also serve nodes which are not members
    */
@@ -76,7 +76,6 @@ public record PeerLayer(
             joinServices,
             new PeerServer.Framed(
                 data.extentService()::newConnection, PortCredentials::ofPeerPort)));
-    data.journals().start(node.runner());
     return new PeerLayer(storage, replication, data, report, recent);
   }
 }

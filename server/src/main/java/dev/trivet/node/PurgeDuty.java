@@ -16,7 +16,6 @@ import dev.trivet.proto.peer.ObserveNodeResponse;
 import dev.trivet.replicate.LogPurge;
 import dev.trivet.replicate.ReplicaTimings;
 import dev.trivet.replicate.server.Replica;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.Erasures;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Store;
@@ -149,9 +148,6 @@ final class PurgeDuty implements AutoCloseable {
     ErasureRecord erasure;
     byte[] row;
     try (ReadView view = store.view()) {
-      if (FeatureLevel.in(view) < FeatureLevel.VERSION_0_5) {
-        return POLL;
-      }
       erasure = Erasures.last(view);
       row = view.get(Table.LOCAL, KEY);
     }

@@ -50,7 +50,6 @@ public record ReplicationLayer(
                 pendingJoins,
                 observers,
                 node.runner()));
-    storage.localExtents().follow(replica::featureLevel);
     // A node that does not lead can do nothing about a cluster that does not respond, and the
     // verdict has other findings for that. A leader has a quorum, or it would step down.
     node.runner().excuseUnavailabilityWhile(() -> !replica.leadership().isSelf());

@@ -30,7 +30,7 @@ public interface PeerNetwork {
   Channel channel(Member member);
 
   /**
-   * The framed connections to another member, which has them from feature level 7 on.
+   * The framed connections to another member.
    *
    * @throws dev.trivet.errors.TrivetException UNREACHABLE if the member is known to be down
    */

@@ -7,7 +7,6 @@ import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.journal.SealAllJournals;
 import dev.trivet.proto.journal.SealJournal;
 import dev.trivet.proto.log.Command;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
@@ -104,11 +103,6 @@ public final class JournalBarrier {
    * Closes all journals. Every later one has holders that were voters at this call or afterwards.
    */
   public void closeAll() {
-    try (ReadView view = store.view()) {
-      if (FeatureLevel.in(view) < FeatureLevel.REPLICATED_JOURNAL) {
-        return;
-      }
-    }
     propose(SEAL_ALL);
     readClosed(_ -> {});
   }

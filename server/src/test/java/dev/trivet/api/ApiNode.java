@@ -105,6 +105,7 @@ public final class ApiNode implements AutoCloseable {
     replica = replication.replica();
     DataLayer data = DataLayer.open(node, storage, replica, () -> true);
     PeerLayer peers = PeerLayer.start(node, options, storage, replication, data, List.of());
+    data.journals().start(runner);
     ApiLayer clients = ApiLayer.open(node, options, peers, WATCH_IDLE, UnaryOperator.identity());
     clients.serve();
     api = clients.api();

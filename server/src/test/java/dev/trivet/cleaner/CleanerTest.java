@@ -201,23 +201,6 @@ final class CleanerTest {
     assertThat(volume.extents.uploadedBytes).isEqualTo(9 * PAGE);
   }
 
-  @Test
-  void itWaitsForFeatureLevelTwoAndThenCleansOlderData() {
-    TestVolume older = new TestVolume(FeatureLevel.STORAGE_CONTROL);
-    assertThat(older.create("file")).isEqualTo(file);
-    writeHotPartAndTail(older, 5, 15);
-    Cleaner waiting = older.cleaner(CleanerPolicy.EAGER);
-
-    assertThat(waiting.step()).isFalse();
-    assertThat(older.record().getChangedBytes()).isZero();
-
-    var _ = older.apply(FeatureLevel.raiseTo(FeatureLevel.EXTENDED_STORAGE));
-    while (waiting.step()) {
-      older.sweep();
-    }
-    assertThat(older.extents.totalBytes()).isEqualTo(20 * PAGE);
-  }
-
   /** Each round's extent holds the hot pages and one page of the tail, which is never rewritten. */
   private void writeHotPartAndTail(TestVolume target, int rounds, int hotPages) {
     for (int round = 0; round < rounds; round++) {

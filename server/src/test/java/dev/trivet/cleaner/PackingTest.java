@@ -14,7 +14,6 @@ import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.objects.LifecycleScan;
-import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.index.SpaceIndex;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,13 +165,5 @@ final class PackingTest {
 
     assertThat(node.extents.files).isEmpty();
     node.assertScrubIsClean();
-  }
-
-  @Test
-  void aMoveOfObjectsNeedsFeatureLevelSeven() {
-    Command.Builder move = Command.newBuilder();
-    move.getMoveSlicesBuilder().setVolumeId(SmallObjects.FIRST_VOLUME);
-
-    assertThat(node.apply(move.build()).getRefusal().getCode()).isEqualTo("UPGRADE_NOT_FINALIZED");
   }
 }

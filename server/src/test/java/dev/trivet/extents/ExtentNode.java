@@ -14,7 +14,6 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.StateMachine;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
@@ -64,7 +63,6 @@ final class ExtentNode implements AutoCloseable {
     channels = storage.channels();
     placement = storage.placement();
     fetcher = storage.fetcher();
-    local.follow(() -> FeatureLevel.HIGHEST);
     service = new ExtentService(local);
     extents =
         new QuorumExtents(

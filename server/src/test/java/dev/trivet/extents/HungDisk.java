@@ -7,10 +7,7 @@ import dev.trivet.peer.PeerServer;
 import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
-import dev.trivet.proto.peer.ExtentWrite;
-import dev.trivet.proto.peer.ExtentWritten;
 import dev.trivet.proto.peer.ExtentsGrpc;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CountDownLatch;
@@ -42,26 +39,5 @@ final class HungDisk extends ExtentsGrpc.ExtentsImplBase implements FrameService
   public void stat(ExtentStatRequest request, StreamObserver<ExtentStatResponse> answer) {
     answer.onNext(ExtentStatResponse.getDefaultInstance());
     answer.onCompleted();
-  }
-
-  @Override
-  public StreamObserver<ExtentWrite> write(StreamObserver<ExtentWritten> answer) {
-    ((ServerCallStreamObserver<ExtentWritten>) answer).disableAutoRequest();
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(ExtentWrite message) {
-        throw new IllegalStateException("nothing was asked for");
-      }
-
-      @Override
-      public void onError(Throwable failure) {
-        // The caller gave up, as it should.
-      }
-
-      @Override
-      public void onCompleted() {
-        throw new IllegalStateException("nothing was asked for");
-      }
-    };
   }
 }

@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.extents.io.BlockChecksums;
 import dev.trivet.extents.io.Chunk;
 import dev.trivet.failing.BadSector;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -24,19 +24,14 @@ import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@ParameterizedClass
-@ValueSource(ints = {0, FeatureLevel.EXTENDED_STORAGE, FeatureLevel.LARGE_DATA})
 final class LocalExtentsTest {
   private static final ExtentId ID = ExtentId.parse("0123456789abcdef0123456789abcdef");
   private static final int BLOCK = ExtentFormat.BLOCK_BYTES;
 
   @TempDir Path folder;
-  @Parameter int featureLevel;
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 65_535, 65_536, 65_537, 262_144, 262_145, 1_000_000})
@@ -117,12 +112,11 @@ final class LocalExtentsTest {
   }
 
   @Test
-  void aLargeExtentIsPaddedOnlyIfEveryMemberCanReadThat() throws IOException {
+  void aLargeExtentIsPadded() throws IOException {
     byte[] payload = Bytes.random(new Random(7), 1 << 20);
     Bytes.store(open(), ID, payload);
-    int start = featureLevel >= FeatureLevel.LARGE_DATA ? 4096 : 40;
 
-    assertThat(ByteBuffer.wrap(Files.readAllBytes(file()), start, payload.length))
+    assertThat(ByteBuffer.wrap(Files.readAllBytes(file()), 4096, payload.length))
         .isEqualTo(ByteBuffer.wrap(payload));
     Bytes.flip(file(), 2000);
     assertFails(ErrorCode.DATA_CORRUPT, () -> readAll(file()));
@@ -333,22 +327,35 @@ final class LocalExtentsTest {
   }
 
   @Test
-  void theFeatureLevelSelectsTheFormatAndWithItHowMuchOneBadByteTakes() throws IOException {
+  void aBadByteTakesOnlyItsPage() throws IOException {
     byte[] payload = Bytes.random(new Random(5), BLOCK);
     LocalExtents local = open();
     Bytes.store(local, ID, payload);
-    int version = ExtentFormat.version(ByteBuffer.wrap(Files.readAllBytes(file())));
 
     Bytes.flipBlock(file(), 0);
 
-    if (featureLevel == 0) {
-      assertThat(version).isEqualTo(1);
-      assertFails(ErrorCode.DATA_CORRUPT, () -> Bytes.read(local, ID, 8192, 8192));
-    } else {
-      assertThat(version).isEqualTo(2);
-      assertThat(Bytes.read(local, ID, 8192, 8192))
-          .isEqualTo(Arrays.copyOfRange(payload, 8192, 16_384));
-    }
+    assertThat(Bytes.read(local, ID, 8192, 8192))
+        .isEqualTo(Arrays.copyOfRange(payload, 8192, 16_384));
+  }
+
+  @Test
+  void aFileOfVersionOneIsReadAndVerifiedInItsLargerBlocks() throws IOException {
+    byte[] payload = Bytes.random(new Random(5), 2 * BLOCK);
+    Bytes.store(open(), ID, payload);
+    BlockChecksums checksums = new BlockChecksums(BLOCK);
+    checksums.add(Chunk.of(0, ByteBuffer.wrap(payload), null));
+    Files.write(
+        file(),
+        com.google.common.primitives.Bytes.concat(
+            ExtentFormat.header(1, ID, 0).array(),
+            payload,
+            ExtentFormat.trailer(checksums.finish(), payload.length, 0).array()));
+    LocalExtents local = open();
+    assertThat(Bytes.read(local, ID, 0, payload.length)).isEqualTo(payload);
+
+    Bytes.flipBlock(file(), 0);
+
+    assertFails(ErrorCode.DATA_CORRUPT, () -> Bytes.read(local, ID, 8192, 8192));
   }
 
   @Test
@@ -421,9 +428,7 @@ final class LocalExtentsTest {
   }
 
   private LocalExtents open() throws IOException {
-    LocalExtents local = LocalExtents.open(folder);
-    local.follow(() -> featureLevel);
-    return local;
+    return LocalExtents.open(folder);
   }
 
   private static byte[] readAll(Path file) throws IOException {

@@ -18,7 +18,6 @@ import dev.trivet.peer.tls.TlsContexts;
 import dev.trivet.peer.tls.TlsFiles;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -74,20 +73,7 @@ final class PeerFramesTest {
 
   @AfterEach
   void noBufferIsLost() {
-    sender.local.follow(() -> FeatureLevel.HIGHEST);
     await().until(() -> sender.extents.buffers().available() == QuorumExtents.MAX_BUFFERS);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, FeatureLevel.LAYOUT, FeatureLevel.LARGE_DATA})
-  void grpcIsUsedOnlyWhileAMemberMayBeOlder(int featureLevel) {
-    sender.local.follow(() -> featureLevel);
-    long before = receiver.service.grpcBytes();
-
-    assertUploadReachesAll(nodes);
-
-    assertThat(receiver.service.grpcBytes() - before)
-        .isEqualTo(featureLevel < FeatureLevel.LARGE_DATA ? PAYLOAD.length : 0);
   }
 
   @ParameterizedTest
@@ -105,20 +91,6 @@ final class PeerFramesTest {
     assertThat(pieces)
         .as("gRPC would send 256 KiB at a time")
         .hasSize(size / ExtentFrames.MAX_DATA_BYTES + 1);
-  }
-
-  @Test
-  void aRepairUsesGrpcWhileAMemberMayBeOlder() {
-    ExtentId id = new ExtentId(8, 1);
-    Bytes.store(receiver.local, id, PAYLOAD);
-    sender.local.follow(() -> FeatureLevel.LAYOUT);
-    List<Integer> pieces = new ArrayList<>();
-
-    new ExtentCopier(sender.local, sender.placement, _ -> {}, pieces::add)
-        .copy(id, PAYLOAD.length, 1);
-
-    assertHasPayload(sender, id);
-    assertThat(pieces).startsWith(Frames.MAX_BYTES);
   }
 
   @Test

@@ -9,7 +9,6 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.proto.blobs.Extent;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Directories;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -46,8 +45,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 final class QuorumExtentsTest {
@@ -200,11 +197,9 @@ final class QuorumExtentsTest {
     nodes.stop(0);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.LARGE_DATA})
+  @Test
   @Timeout(60)
-  void aNodeWhoseDiskHangsIsDroppedBecauseTheOthersAreAhead(int featureLevel) throws IOException {
-    nodes.node(0).local.follow(() -> featureLevel);
+  void aNodeWhoseDiskHangsIsDroppedBecauseTheOthersAreAhead() throws IOException {
     HungDisk hung = new HungDisk();
     byte[] payload = Bytes.random(new Random(7), 20 * MIB);
     QuorumExtents patient = extents(nodes.node(0), Duration.ofHours(1));
@@ -218,7 +213,6 @@ final class QuorumExtentsTest {
         await().until(() -> patient.buffers().available() == QuorumExtents.MAX_BUFFERS);
       } finally {
         hung.recover();
-        nodes.node(0).local.follow(() -> FeatureLevel.HIGHEST);
       }
     }
 

@@ -10,7 +10,6 @@ import dev.trivet.peer.frames.FrameService;
 import dev.trivet.proto.peer.ExtentEnd;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentReadRequest;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -86,7 +85,6 @@ public final class UploadFuzzTarget {
   public static void fuzzerTestOneInput(byte[] input) throws IOException {
     if (shared == null) {
       shared = LocalExtents.open(Path.of("extents").toAbsolutePath());
-      shared.follow(() -> FeatureLevel.HIGHEST);
     }
     var _ = check(shared, input);
   }

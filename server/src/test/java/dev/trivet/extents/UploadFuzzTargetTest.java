@@ -2,7 +2,6 @@ package dev.trivet.extents;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -16,7 +15,6 @@ final class UploadFuzzTargetTest {
       throws IOException {
     byte[] seed = UploadFuzzTarget.seeds().getFirst();
     try (LocalExtents local = LocalExtents.open(directory)) {
-      local.follow(() -> FeatureLevel.HIGHEST);
       assertThat(UploadFuzzTarget.check(local, seed)).isOne();
 
       for (int i = 0; i < seed.length; i++) {

@@ -61,27 +61,6 @@ final class JournalRulesTest {
   }
 
   @Test
-  void belowLevelFourNoJournalCommandChangesAnything() {
-    JournalMachine older = new JournalMachine(FeatureLevel.BOUNDED_COMMANDS);
-    older.createAndMount("v", 1, /* shared= */ false);
-    Command.Builder onlyVoters = older.askForJournal(1);
-    onlyVoters.getMutateVolumeBuilder().clearCheckpoint();
-    long hash = older.hash();
-
-    assertThat(
-            List.of(
-                onlyVoters,
-                checkpoint(journal, 1),
-                seal(journal),
-                sealAll(),
-                replay(journal, append("a")),
-                close(journal)))
-        .map(older::error)
-        .containsOnly("UPGRADE_NOT_FINALIZED");
-    assertThat(older.hash()).isEqualTo(hash);
-  }
-
-  @Test
   void aCheckpointAndAReplayOfTheSameEntryApplyItOnce() {
     machine.accept(seal(journal));
 

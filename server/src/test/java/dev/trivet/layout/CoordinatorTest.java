@@ -39,7 +39,6 @@ final class CoordinatorTest {
   private final Set<String> down = new HashSet<>();
   private final Set<String> full = new HashSet<>();
   private final Map<String, String> moveErrors = new HashMap<>();
-  private int level = FeatureLevel.HIGHEST;
   private String leader = "a";
   private long oldestUploadEpoch = Long.MAX_VALUE;
   private long nowMillis;
@@ -61,7 +60,7 @@ final class CoordinatorTest {
 
     for (int minute = 0; minute < 20; minute++) {
       Coordinator.Observation seen =
-          new Coordinator.Observation(views(), () -> SIZES, 0, minute * 60_000L, level);
+          new Coordinator.Observation(views(), () -> SIZES, 0, minute * 60_000L);
       LayoutCommand command = coordinator.next(machine.layout(), seen, /* fenceLimit= */ 0);
       if (command != null) {
         assertThat(command.hasFenceEpoch()).isFalse();
@@ -84,7 +83,7 @@ final class CoordinatorTest {
   @Test
   void aDrainedLeaderHandsOverItsPartitionsAndItsVote() {
     add("d", "e");
-    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level);
+    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES);
 
     machine.accept(drain("a", true));
 
@@ -191,18 +190,6 @@ final class CoordinatorTest {
   }
 
   @Test
-  void noMemberIsMarkedAsFullBeforeTheUpgradeIsFinalized() {
-    level = FeatureLevel.LAYOUT;
-    add("d", "e");
-    full.add("e");
-    lose("d");
-
-    assertThat(machine.layout().members()).noneMatch(member -> member.getIsFull());
-    assertThat(FeatureLevel.requiredBy(LayoutMachine.command("update_member { is_full: false }")))
-        .isEqualTo(FeatureLevel.LARGE_DATA);
-  }
-
-  @Test
   void aSmallMemberExceedsItsShareIfOnlyItHasRoom() {
     disks.putAll(Map.of("a", 100 * DISK, "b", DISK / 3, "c", DISK / 3));
     add("d", "e", "f");
@@ -217,7 +204,7 @@ final class CoordinatorTest {
   void aDrainPassesOverAFullMember() {
     add("d", "e");
     full.add("e");
-    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level);
+    MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES);
     machine.accept(drain("a", true));
     run();
 
@@ -293,8 +280,7 @@ final class CoordinatorTest {
   }
 
   private void assertDrainRejected(String reason) {
-    assertThatThrownBy(
-            () -> MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES, level))
+    assertThatThrownBy(() -> MoveAdmission.requireDrainable("a", machine.layout(), views(), SIZES))
         .hasMessageContaining(reason);
   }
 
@@ -318,8 +304,7 @@ final class CoordinatorTest {
       LayoutCommand next =
           coordinator.next(
               machine.layout(),
-              new Coordinator.Observation(
-                  views(), () -> SIZES, HEAL_AFTER.toMillis(), nowMillis, level));
+              new Coordinator.Observation(views(), () -> SIZES, HEAL_AFTER.toMillis(), nowMillis));
       if (next != null) {
         machine.accept(LayoutMachine.command(next));
       }

@@ -6,7 +6,6 @@ import static dev.trivet.layout.LayoutMachine.zone;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.proto.log.Command;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.Settings;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.layout.Layout;
@@ -135,8 +134,7 @@ final class LayoutCommandsTest {
       b20e084a06080110021803 | finish_move { partition: 1 epoch: 2 member_id: 3 }
       b20e025001 | settle: true
       """)
-  void aCommandKeepsItsBytesAndItsFeatureLevel(String golden, String text) {
+  void aCommandKeepsItsBytes(String golden, String text) {
     assertThat(HexFormat.of().formatHex(command(text).toByteArray())).isEqualTo(golden);
-    assertThat(FeatureLevel.requiredBy(command(text))).isEqualTo(6);
   }
 }

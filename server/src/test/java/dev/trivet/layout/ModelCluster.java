@@ -240,8 +240,7 @@ final class ModelCluster {
     LayoutCommand command =
         coordinator.next(
             layout,
-            new Coordinator.Observation(
-                views(), () -> SIZES, HEAL_AFTER_MILLIS, nowMillis, FeatureLevel.HIGHEST));
+            new Coordinator.Observation(views(), () -> SIZES, HEAL_AFTER_MILLIS, nowMillis));
     if (command != null) {
       propose(LayoutMachine.command(command));
     }

@@ -91,12 +91,6 @@ final class BackupHistoryTest {
     assertThat(machine.read(BackupHistory::all)).map(BackupRecord::getId).containsExactly(id(1));
   }
 
-  @Test
-  void theHistoryNeedsFeatureLevelThree() {
-    assertThat(FeatureLevel.requiredBy(command(HistoryUpdate.newBuilder()).build()))
-        .isEqualTo(FeatureLevel.BOUNDED_COMMANDS);
-  }
-
   private static String id(int number) {
     return "20260302T091407Z-%08x".formatted(number);
   }

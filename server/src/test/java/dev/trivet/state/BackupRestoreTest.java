@@ -150,19 +150,6 @@ final class BackupRestoreTest {
   }
 
   @Test
-  void raisingTheRevisionNeedsLevelEight() {
-    Command.Builder promote = Command.newBuilder();
-    promote.getStandbyBuilder().getPromoteBuilder().setRevisionBump(1);
-    Command.Builder backup = Command.newBuilder();
-    backup.getRestoreStepBuilder().getFinishBuilder().setRevisionBump(1);
-    Command.Builder snapshot = Command.newBuilder();
-    snapshot.getRestoreBuilder().getEndBuilder().setRevisionBump(1);
-
-    assertThat(List.of(promote, backup, snapshot))
-        .allMatch(command -> FeatureLevel.requiredBy(command.build()) == FeatureLevel.VERSION_0_5);
-  }
-
-  @Test
   void aClusterWithAuthenticationKeepsItsUsersAndGainsThoseOfTheBackup() {
     source.accept(addUser("root", 1));
     source.accept(addUser("app", 1));

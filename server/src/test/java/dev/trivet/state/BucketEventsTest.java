@@ -169,20 +169,6 @@ final class BucketEventsTest {
     assertThat(machine.count(Table.WEBHOOK)).isOne();
   }
 
-  @Test
-  void webhooksAndRulesNeedAFinalizedUpgrade() {
-    assertThat(List.of(set(1), Command.newBuilder().setObject(rules(rule()))))
-        .allMatch(command -> FeatureLevel.requiredBy(command.build()) == FeatureLevel.LARGE_DATA);
-  }
-
-  @Test
-  void aPrivateCaNeedsLevelEight() {
-    Command.Builder set = set(1);
-    set.getWebhookBuilder().getSetBuilder().getSettingsBuilder().setCaCertificates("text");
-
-    assertThat(FeatureLevel.requiredBy(set.build())).isEqualTo(FeatureLevel.VERSION_0_5);
-  }
-
   private Manifest put(String key) {
     return machine.accept(ObjectMachine.put(key, machine.inline("text"))).getManifest();
   }

@@ -301,11 +301,8 @@ final class DeferredWorkTest {
     plain.createVolume("v", "", 0);
     plain.mount("v");
     long file = fragmented(plain, "file", MANY);
-    Command.Builder finish = mutation(List.of());
-    finish.getMutateVolumeBuilder().addFinishInodes(file);
 
     assertThat(plain.accept(truncate(file, 1)).getStoredBytes()).isEqualTo(1);
-    assertThat(plain.apply(finish).getRefusal().getCode()).isEqualTo("UPGRADE_NOT_FINALIZED");
   }
 
   private long mountWithFile(long quotaBytes) {

@@ -2,7 +2,6 @@ package dev.trivet.state;
 
 import static dev.trivet.state.DelegatedVolume.A;
 import static dev.trivet.state.DelegatedVolume.FILE;
-import static dev.trivet.state.DelegatedVolume.command;
 import static dev.trivet.state.DelegatedVolume.parse;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +12,6 @@ import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.sharing.VolumeChange;
 import dev.trivet.proto.sharing.VolumeMounts;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Table;
 import java.util.HexFormat;
@@ -42,9 +40,8 @@ final class DelegationEncodingTest {
       ba030b1209a201060a0408021003 | mutate_volume { operations { return_inodes { ranges { start: 2 end: 3 } } } }
       e20d091a0712050a03800201 | journal { replay { entries { operations { is_delegated: true } } } }
       """)
-  void aCommandKeepsItsBytesAndNeedsLevelSeven(String golden, String text) {
+  void aCommandOfLevelSevenKeepsItsBytes(String golden, String text) {
     assertBytes(golden, text, Command.class);
-    assertThat(FeatureLevel.requiredBy(command(text).build())).isEqualTo(FeatureLevel.LARGE_DATA);
   }
 
   @ParameterizedTest
@@ -58,9 +55,8 @@ final class DelegationEncodingTest {
           920d026802 | update_mount { lock_wait_ended: 2 }
           920d042a022a00 | update_mount { locks { awaited {} } }
           """)
-  void aCommandKeepsItsBytesAndNeedsLevelEight(String golden, String text) {
+  void aCommandOfLevelEightKeepsItsBytes(String golden, String text) {
     assertBytes(golden, text, Command.class);
-    assertThat(FeatureLevel.requiredBy(command(text).build())).isEqualTo(FeatureLevel.VERSION_0_5);
   }
 
   @Test

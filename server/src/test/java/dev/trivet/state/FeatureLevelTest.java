@@ -67,23 +67,20 @@ final class FeatureLevelTest {
   }
 
   @Test
-  void atLevelZeroARemovedVolumeIsDestroyedAndNewCommandsChangeNothing() {
+  void atLevelZeroARemovedVolumeIsDestroyed() {
     create("v");
 
-    assertThat(error(quota("v", 1 << 20))).isEqualTo("UPGRADE_NOT_FINALIZED");
     assertThat(remove("v").hasDone()).isTrue();
     assertThat(read(Trash::volumes)).isEmpty();
     assertThat(format()).isEqualTo(3);
   }
 
   @Test
-  void aClaimNeedsLevelSevenAndStaysWithItsVolumeButNotWithAClone() {
+  void aClaimStaysWithItsVolumeButNotWithAClone() {
     VolumeClaim claim = VolumeClaim.newBuilder().setNamespace("shop").setName("data").build();
-    raise(FeatureLevel.LAYOUT);
-    create("v");
-    assertThat(error(claim("v", claim))).isEqualTo("UPGRADE_NOT_FINALIZED");
-
     raise(FeatureLevel.LARGE_DATA);
+    create("v");
+
     claim("v", claim);
     Outcome clone =
         apply(
@@ -123,16 +120,6 @@ final class FeatureLevelTest {
     return apply(
         Command.newBuilder()
             .setUpdateVolume(UpdateVolume.newBuilder().setName("v").setStackOptions(options)));
-  }
-
-  @Test
-  void objectCommandsNeedLevelTwo() {
-    Command.Builder create = Command.newBuilder().setObject(ObjectMachine.createBucket(true));
-    raise(FeatureLevel.STORAGE_CONTROL);
-
-    assertThat(apply(create).getRefusal().getCode()).isEqualTo("UPGRADE_NOT_FINALIZED");
-    raise(FeatureLevel.EXTENDED_STORAGE);
-    assertThat(apply(create).hasObject()).isTrue();
   }
 
   @Test
@@ -210,8 +197,6 @@ final class FeatureLevelTest {
     create("old");
     UpdateVolume.Builder change =
         UpdateVolume.newBuilder().setName("old").setDurability(Durability.DURABILITY_FSYNC);
-    assertThat(error(apply(Command.newBuilder().setUpdateVolume(change))))
-        .isEqualTo("UPGRADE_NOT_FINALIZED");
 
     raise(2);
     create("young");
@@ -224,15 +209,12 @@ final class FeatureLevelTest {
   }
 
   @Test
-  void workloadsNeedLevelThreeAreLimitedAndDoNotRenewTheSession() {
-    raise(FeatureLevel.EXTENDED_STORAGE);
+  void workloadsAreLimitedAndDoNotRenewTheSession() {
+    raise(FeatureLevel.BOUNDED_COMMANDS);
     long session = mount("v");
     SessionRecord opened = read(rows -> VolumeQueries.requireSession(rows, session));
     Workload web = Workload.newBuilder().setService("web").setContainer("web.1").build();
     Workload tooLong = web.toBuilder().setContainer("x".repeat(129)).build();
-    assertThat(error(describe(session, List.of(web)))).isEqualTo("UPGRADE_NOT_FINALIZED");
-
-    raise(FeatureLevel.BOUNDED_COMMANDS);
     nowMillis += 1_000;
     assertThat(describe(session, nCopies(16, web)).hasDone()).isTrue();
     assertThat(describe(session, List.of(web)).hasDone()).isTrue();

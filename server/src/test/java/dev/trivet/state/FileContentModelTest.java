@@ -143,25 +143,6 @@ final class FileContentModelTest {
     }
   }
 
-  @Test
-  void everyNewOperationAndFieldNeedsLevelTwo() {
-    List<Operation.Builder> operations =
-        List.of(
-            Operation.newBuilder().setSetXattr(SetXattr.getDefaultInstance()),
-            Operation.newBuilder().setPunchHole(PunchHole.getDefaultInstance()),
-            Operation.newBuilder().setCopyRange(CopyRange.getDefaultInstance()),
-            Operation.newBuilder().setAllocate(Allocate.newBuilder().setZero(true)),
-            Operation.newBuilder().setAllocate(Allocate.newBuilder().setKeepSize(true)),
-            Operation.newBuilder().setLink(Link.newBuilder().setAllowUnnamed(true)),
-            Operation.newBuilder().setMakeNode(unnamed()),
-            Operation.newBuilder()
-                .setMakeNode(MakeNode.newBuilder().addXattrs(Xattr.getDefaultInstance())));
-
-    assertThat(operations)
-        .map(operation -> FeatureLevel.requiredBy(mutation(operation.build()).build()))
-        .containsOnly(FeatureLevel.EXTENDED_STORAGE);
-  }
-
   private Operation next(Random random, FileContentModel model) {
     Operation.Builder operation = Operation.newBuilder();
     List<Long> inodes = List.copyOf(model.files.keySet());

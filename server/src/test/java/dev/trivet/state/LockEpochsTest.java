@@ -15,8 +15,6 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.sharing.ChangeFeeds;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where a volume's locks are kept. At the start, A has a stored lock from before the upgrade. */
 final class LockEpochsTest {
@@ -127,22 +125,6 @@ final class LockEpochsTest {
     volume.accept(volume.update(A, "lock_holders: 2"));
 
     volume.assertRejected(renewal(B), ErrorCode.SESSION_EXPIRED);
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "open_session { can_report_locks: true }",
-        "renew_session { can_report_locks: true }",
-        "renew_session { acknowledged: 1 }",
-        "update_mount { locks_stored: false }",
-        "update_mount { lock_epoch: 1 }",
-        "update_mount { lock_holders: 1 }",
-        "update_mount { locks { is_held: true } }"
-      })
-  void eachNewFieldNeedsLevelEight(String command) {
-    assertThat(FeatureLevel.requiredBy(command(command).build()))
-        .isEqualTo(FeatureLevel.VERSION_0_5);
   }
 
   private void moveToMemory() {

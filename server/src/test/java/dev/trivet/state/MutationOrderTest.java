@@ -78,14 +78,6 @@ final class MutationOrderTest {
     assertThat(sizeBytes()).isEqualTo(2);
   }
 
-  @Test
-  void followingNeedsLevelEight() {
-    assertThat(FeatureLevel.requiredBy(appending(2, 1).build()))
-        .isEqualTo(FeatureLevel.VERSION_0_5);
-    assertThat(FeatureLevel.requiredBy(appending(2, 0).build()))
-        .isLessThanOrEqualTo(FeatureLevel.LARGE_DATA);
-  }
-
   private static Command.Builder appending(long sequence, long follows) {
     return numbered(sequence, follows, append(FILE));
   }

@@ -8,7 +8,6 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.RootDirectory;
-import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.state.cluster.FeatureLevel;
@@ -50,18 +49,6 @@ final class NewInodesTest {
           .map(inode -> machine.attributes("copy", inode).getBirthTimeNanos())
           .containsExactly(0L, 0L, 77L);
     }
-  }
-
-  @Test
-  void aRootDirectoryAndAGivenBirthTimeNeedLevelSeven() {
-    Operation.Builder change =
-        Operation.newBuilder().setSetAttributes(SetAttributes.newBuilder().setBirthTimeNanos(1));
-    Command.Builder checkpoint = FileMachine.mutation(List.of(change.build()));
-    var _ = checkpoint.getMutateVolumeBuilder().getCheckpointBuilder();
-
-    assertThat(List.of(checkpoint, create("", RootDirectory.newBuilder())))
-        .map(command -> FeatureLevel.requiredBy(command.build()))
-        .containsOnly(FeatureLevel.LARGE_DATA);
   }
 
   @ParameterizedTest

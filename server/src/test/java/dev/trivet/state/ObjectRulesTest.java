@@ -163,7 +163,6 @@ final class ObjectRulesTest {
     assertThat(HexFormat.of().formatHex(tags.getDigest().toByteArray()))
         .as("the digest is in the log")
         .isEqualTo("df7a0a46233ca3a956cc0fa2cec785e6cd0cfa49a9f2859bb4a48af884b8b2dc");
-    assertThat(ObjectMachine.error(machine.apply(replace))).isEqualTo("UPGRADE_NOT_FINALIZED");
     machine.accept(FeatureLevel.raiseTo(FeatureLevel.BOUNDED_COMMANDS).toBuilder());
     assertThat(ObjectMachine.error(machine.apply(replace))).isEmpty();
     assertThat(ObjectMachine.error(machine.apply(replace))).isEqualTo("PERMISSION_DENIED");

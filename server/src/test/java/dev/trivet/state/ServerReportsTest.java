@@ -29,12 +29,6 @@ final class ServerReportsTest {
   }
 
   @Test
-  void aReportNeedsLevelEight() {
-    assertThat(FeatureLevel.requiredBy(command(report("a", 1)).build()))
-        .isEqualTo(FeatureLevel.VERSION_0_5);
-  }
-
-  @Test
   void reportsAreLimitedAndExpiredOnesMakeRoom() {
     for (int server = 0; server < 100; server++) {
       machine.accept(command(report("id" + server, 1)));

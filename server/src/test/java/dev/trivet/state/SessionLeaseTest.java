@@ -134,7 +134,6 @@ final class SessionLeaseTest {
         Command.newBuilder()
             .setUpdateVolume(
                 UpdateVolume.newBuilder().setName("v").setShared(false).setSpares(true));
-    assertThat(FeatureLevel.requiredBy(update.build())).isEqualTo(FeatureLevel.VERSION_0_5);
     apply(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_5).toBuilder());
     assertThat(apply(update)).isEqualTo(OK);
     open(1, false);
@@ -174,17 +173,6 @@ final class SessionLeaseTest {
     assertThat(open(2, false)).isEqualTo(IN_USE);
     pass(ROUND);
     assertThat(renew(1)).isEqualTo(FENCED);
-  }
-
-  @Test
-  void termsNeedTheFeatureLevel() {
-    assertThat(
-            List.of(
-                Command.newBuilder()
-                    .setOpenSession(OpenSession.newBuilder().setVolume("v@s").setLease(terms)),
-                Command.newBuilder().setRenewSession(RenewSession.newBuilder().setLease(terms))))
-        .extracting(command -> FeatureLevel.requiredBy(command.build()))
-        .containsOnly(FeatureLevel.SHORT_LEASES);
   }
 
   @Test

@@ -20,7 +20,6 @@ import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RenewSession;
 import dev.trivet.proto.log.TakeLeadership;
-import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.LockRange;
@@ -95,22 +94,6 @@ final class SharedVolumeTest {
 
     assertThat(feed(2).getChanges(1).getWrittenList()).isEmpty();
     assertThat(feed(2).getChanges(2).getWrittenList()).containsExactly(FILE);
-  }
-
-  @Test
-  void theFieldsForMappedFilesNeedLevelSeven() {
-    List<Command.Builder> commands =
-        List.of(
-            Command.newBuilder().setUpdateMount(numbered().setMappedConflictInode(FILE)),
-            Command.newBuilder()
-                .setUpdateMount(
-                    numbered().setLocks(locks(LockRange.newBuilder().setGuardsMemory(true)))),
-            Command.newBuilder()
-                .setUpdateVolume(UpdateVolume.newBuilder().setDismissConflict(true)));
-
-    assertThat(commands)
-        .map(command -> FeatureLevel.requiredBy(command.build()))
-        .containsOnly(FeatureLevel.LARGE_DATA);
   }
 
   @Test
@@ -228,19 +211,6 @@ final class SharedVolumeTest {
     assertThat(
             update(1, numbered().setAlone(true).setAcknowledged(2)).getMountUpdate().getIsAlone())
         .isFalse();
-  }
-
-  @Test
-  void sharingNeedsFeatureLevelTwo() {
-    assertThat(
-            List.of(
-                Command.newBuilder().setCreateVolume(CreateVolume.newBuilder().setShared(true)),
-                Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setShared(false)),
-                Command.newBuilder().setOpenSession(OpenSession.newBuilder().setCanShare(true)),
-                Command.newBuilder().setUpdateMount(MountUpdate.getDefaultInstance()),
-                Command.newBuilder()
-                    .setMutateVolume(MutateVolume.newBuilder().addOperations(append("x")))))
-        .allMatch(command -> FeatureLevel.requiredBy(command.build()) == 2);
   }
 
   private static void assertRejected(Outcome outcome, ErrorCode code) {

@@ -226,15 +226,6 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void aMonthlyScheduleNeedsLevelThree() {
-    Command.Builder create = create("new", "", 0);
-    create.getCreateVolumeBuilder().getSnapshotScheduleBuilder().setDaily(1).setMonthly(1);
-
-    assertThat(List.of(monthly(1), create)).map(this::code).containsOnly("UPGRADE_NOT_FINALIZED");
-    assertThat(hasRows(Table.DUE)).isFalse();
-  }
-
-  @Test
   void anOutageCostsOneSnapshotAndAnEndedScheduleNone() {
     accept(schedule(2, 0, 0));
     advance(Duration.ZERO);
@@ -282,14 +273,6 @@ final class SnapshotCommandsTest {
     assertThat(volume("copy").getOwner()).isEqualTo("reader");
     user = "owner";
     writes.forEach(this::accept);
-  }
-
-  @Test
-  void everySnapshotCommandNeedsLevelTwo() {
-    assertThat(
-            List.of(snapshot("s", "db"), schedule(1, 0, 0), create("c", "db", 0), open("db@s", 1)))
-        .map(command -> FeatureLevel.requiredBy(command.build()))
-        .containsOnly(FeatureLevel.EXTENDED_STORAGE);
   }
 
   private void enableAuthentication() {

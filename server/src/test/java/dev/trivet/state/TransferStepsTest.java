@@ -14,7 +14,6 @@ import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.Versions;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -102,17 +101,6 @@ final class TransferStepsTest {
         .setKey("key");
 
     assertThat(machine.accept(copy).getManifest().hasImportedFrom()).isFalse();
-  }
-
-  @Test
-  void transfersAndImportedKeysNeedTheirFeatureLevel() {
-    Command.Builder key = Command.newBuilder();
-    key.getCreateAccessKeyBuilder().setEncryptedSecret(ByteString.copyFromUtf8("x"));
-
-    assertThat(
-            Stream.of(key.build(), Command.newBuilder().setObject(imported("v1", 0)).build())
-                .map(FeatureLevel::requiredBy))
-        .containsOnly(FeatureLevel.LARGE_DATA);
   }
 
   /** The imported versions are from 1970, and a written one expires within three days. */

@@ -478,15 +478,11 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public void allocate(Allocate range) {
-    if (range.getKeepSize() || range.getZero()) {
-      state.changes().requireExtended();
-    }
     space.allocate(files.require(range.getInode()), range);
   }
 
   @Override
   public void punchHole(PunchHole range) {
-    state.changes().requireExtended();
     OpenFile file = files.require(range.getInode());
     file.decide(Operation.newBuilder().setPunchHole(range), null, file);
   }
@@ -498,7 +494,6 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public long copy(CopyRange range) {
-    state.changes().requireExtended();
     OpenFile target = files.require(range.getTargetInode());
     OpenFile source = files.require(range.getSourceInode());
     Futures.join(source.flush());

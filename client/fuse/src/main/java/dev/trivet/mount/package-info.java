@@ -11,8 +11,7 @@
  * until it is unmounted, though open files can still be read from the kernel's page cache.
  *
  * <p>Reads do not update access times (as with {@code noatime}). Other times come from this
- * machine's clock. Locks ({@code flock}, {@code fcntl}) work within the mount. Extended attributes,
- * ACLs, holes and unnamed files need feature level 2.
+ * machine's clock. Locks ({@code flock}, {@code fcntl}) work within the mount.
  *
  * <p>Requests run on virtual threads and may block on the cluster. The package must not know how
  * the cluster stores anything.

@@ -1,5 +1,6 @@
 package dev.trivet.mount;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.AttributesResponse;
 import dev.trivet.proto.api.CloseSessionRequest;
@@ -75,7 +76,11 @@ class GrantedSessions extends VolumesGrpc.VolumesImplBase {
             .setTtlMillis(timeToLiveMillis)
             .setIsReadOnly(isReadOnly)
             .build();
-    answer.onNext(SessionResponse.newBuilder().setSession(record).build());
+    answer.onNext(
+        SessionResponse.newBuilder()
+            .setSession(record)
+            .setFeatureLevel(ServedLevel.LOWEST)
+            .build());
     answer.onCompleted();
   }
 

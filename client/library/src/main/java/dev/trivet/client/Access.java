@@ -106,9 +106,7 @@ public final class Access {
     return attempts.write(AccessKeysGrpc.getCreateMethod(), request);
   }
 
-  /**
-   * Stores an S3 access key that another server issued. Needs the root role and feature level 7.
-   */
+  /** Stores an S3 access key that another server issued. Needs the root role. */
   public AccessKey importAccessKey(ImportAccessKeyRequest request) {
     return attempts.writeIdempotent(AccessKeysGrpc.getImportMethod(), request);
   }

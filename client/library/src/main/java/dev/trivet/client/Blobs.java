@@ -256,7 +256,7 @@ public final class Blobs {
 
   /**
    * Sets a bucket's versioning, object lock or quota. Needs its owner; the quota needs the root
-   * role. This and all following writes need feature level 2.
+   * role.
    */
   public void updateBucket(UpdateBucket request) {
     attempts.writeOnce(ObjectsGrpc.getUpdateBucketMethod(), request);

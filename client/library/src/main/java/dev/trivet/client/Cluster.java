@@ -3,6 +3,7 @@ package dev.trivet.client;
 import dev.trivet.client.internal.retry.Attempts;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ClientContext;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.proto.api.AddMemberRequest;
 import dev.trivet.proto.api.AddStorageMemberRequest;
 import dev.trivet.proto.api.AdminGrpc;
@@ -52,6 +53,18 @@ public final class Cluster {
   /** Returns the responding node's current view of all members. */
   public ClusterStatusResponse status() {
     return Blocking.on(statusAsync());
+  }
+
+  /**
+   * Like {@link #status()}, for a program that is about to use the cluster's storage.
+   *
+   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED if the cluster is older than
+   *     this library supports
+   */
+  public ClusterStatusResponse requireSupported() {
+    ClusterStatusResponse status = status();
+    ServedLevel.require(status.getFeatureLevel());
+    return status;
   }
 
   public CompletableFuture<ClusterStatusResponse> statusAsync() {

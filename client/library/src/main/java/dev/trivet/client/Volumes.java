@@ -48,10 +48,7 @@ public final class Volumes {
   /**
    * Like {@link #create(String, long, boolean)}.
    *
-   * @param durability when mounts make changes durable; unspecified means {@code DURABILITY_FSYNC},
-   *     or {@code DURABILITY_CLOSE} while the cluster is below feature level 2
-   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED if a durability is specified
-   *     below feature level 2
+   * @param durability when mounts make changes durable; unspecified means {@code DURABILITY_FSYNC}
    */
   public VolumeRecord create(
       String name, long quotaBytes, Durability durability, boolean ifAbsent) {
@@ -64,12 +61,7 @@ public final class Volumes {
             .build());
   }
 
-  /**
-   * Like {@link #create(String, long, boolean)}, with every option.
-   *
-   * @throws dev.trivet.errors.TrivetException UPGRADE_NOT_FINALIZED for a {@code root} or delegated
-   *     sharing below feature level 7, or UNIMPLEMENTED if the node does not know that level
-   */
+  /** Like {@link #create(String, long, boolean)}, with every option. */
   public VolumeRecord create(CreateVolumeRequest request) {
     requireQuota(request.getQuotaBytes());
     if (request.hasRoot() || request.getSharing() == Sharing.SHARING_DELEGATED) {

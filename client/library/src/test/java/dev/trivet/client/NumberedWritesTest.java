@@ -8,18 +8,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.etcd.LeaseGrpc;
-import dev.trivet.proto.etcd.LeaseRevokeRequest;
-import dev.trivet.proto.etcd.LeaseRevokeResponse;
 import dev.trivet.proto.log.RequestId;
-import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -142,37 +136,6 @@ final class NumberedWritesTest {
                 .map(number -> number.getLane() + "/" + number.getSequence())
                 .distinct())
         .hasSize(50);
-  }
-
-  @Test
-  void aNodeThatRejectsTheIdIsSentTheWriteOnceWithoutIt() throws IOException {
-    LosesRevocations leases = new LosesRevocations();
-    try (SmallNode older = SmallNode.with(leases);
-        TrivetClient ofOlder =
-            TrivetClient.builder(List.of(older.endpoint()))
-                .deadline(Duration.ofSeconds(60))
-                .connect()) {
-      older.isOlder();
-
-      assertThatThrownBy(() -> ofOlder.leases().revoke(1))
-          .isInstanceOfSatisfying(
-              TrivetException.class,
-              e -> assertThat(e.code()).isEqualTo(ErrorCode.OUTCOME_UNKNOWN));
-
-      assertThat(leases.revoked).hasValue(1);
-    }
-  }
-
-  /** Revokes leases and drops every response. */
-  private static final class LosesRevocations extends LeaseGrpc.LeaseImplBase {
-    private final AtomicInteger revoked = new AtomicInteger();
-
-    @Override
-    public void leaseRevoke(
-        LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-      revoked.incrementAndGet();
-      observer.onError(Status.UNAVAILABLE.withDescription("lost").asRuntimeException());
-    }
   }
 
   private List<RequestId> numbers() throws InvalidProtocolBufferException {

@@ -48,7 +48,6 @@ public final class SmallNode implements AutoCloseable {
   private volatile String refusal = "";
   private volatile boolean losing;
   private volatile boolean promising;
-  private volatile boolean isOlder;
   private volatile String readRefusal = "";
   private volatile String lateRefusal = "";
   private final AtomicInteger lateRefusals = new AtomicInteger();
@@ -128,12 +127,6 @@ public final class SmallNode implements AutoCloseable {
   void promisesAndLoses(int answers) {
     promising = true;
     answersToLose.set(answers);
-  }
-
-  /** Rejects request ids, as a node does for a method that its version does not deduplicate. */
-  void isOlder() {
-    promising = true;
-    isOlder = true;
   }
 
   /** Rejects this many writes after the last dropped response. */
@@ -269,13 +262,6 @@ public final class SmallNode implements AutoCloseable {
           headers.get(Metadata.Key.of("trivet-request-bin", Metadata.BINARY_BYTE_MARSHALLER));
       if (number != null && number.length > 0) {
         numbers.add(number);
-      }
-      if (isOlder && number != null && number.length > 0) {
-        Metadata trailers = new Metadata();
-        trailers.put(StatusMapper.ERROR, ErrorCode.INVALID_ARGUMENT.name());
-        call.close(
-            Status.INVALID_ARGUMENT.withDescription("trivet-request-bin is no id"), trailers);
-        return new ServerCall.Listener<>() {};
       }
       Deadline deadline = Context.current().getDeadline();
       if (deadline != null) {

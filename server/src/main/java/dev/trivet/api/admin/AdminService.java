@@ -9,6 +9,7 @@ import dev.trivet.api.health.LeftOutOfBackups;
 import dev.trivet.api.health.StateFindings;
 import dev.trivet.api.health.Viewer;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.ExtentStorage;
@@ -415,9 +416,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setRaftAddress(member.raftAddress());
   }
 
+  /** A node that serves has the lowest level in its log, but may still be applying it. */
   private int featureLevel() {
     try (ReadView view = store.view()) {
-      return FeatureLevel.in(view);
+      return Math.max(FeatureLevel.in(view), ServedLevel.LOWEST);
     }
   }
 

@@ -16,7 +16,6 @@ import dev.trivet.proto.layout.UpdateMember;
 import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Membership;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.layout.Layout;
 import dev.trivet.state.layout.LayoutCommands;
 import dev.trivet.store.ReadView;
@@ -163,8 +162,7 @@ final class StorageMembers {
     }
     List<MemberView> views = reports.views(membership.members());
     try (ReadView view = store.view()) {
-      MoveAdmission.requireDrainable(
-          name, layout, views, PartitionSizes.in(view), FeatureLevel.in(view));
+      MoveAdmission.requireDrainable(name, layout, views, PartitionSizes.in(view));
     }
     update(UpdateMember.newBuilder().setName(name).setIsDraining(true));
   }
@@ -197,9 +195,6 @@ final class StorageMembers {
   private @Nullable Layout currentLayout() {
     Calls.awaitBarrier(log.readBarrier());
     try (ReadView view = store.view()) {
-      if (FeatureLevel.in(view) < FeatureLevel.LAYOUT) {
-        throw FeatureLevel.tooLow(FeatureLevel.LAYOUT, FeatureLevel.in(view));
-      }
       return Layout.in(view);
     }
   }

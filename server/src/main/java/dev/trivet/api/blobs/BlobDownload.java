@@ -5,14 +5,9 @@ import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.proto.api.GetBlobRequest;
 import dev.trivet.proto.api.GetBlobResponse;
 import dev.trivet.proto.blobs.Manifest;
-import org.jspecify.annotations.Nullable;
 
-/**
- * One GetBlob call.
- *
- * @param toHash the whole object, if the client needs a SHA-256 that the manifest lacks
- */
-record BlobDownload(Manifest manifest, ObjectRange range, @Nullable ObjectRange toHash) {
+/** One GetBlob call. */
+record BlobDownload(Manifest manifest, ObjectRange range) {
   private static final int MESSAGE_BYTES = 256 << 10;
 
   /** Takes everything that must come from one view. */
@@ -20,21 +15,13 @@ record BlobDownload(Manifest manifest, ObjectRange range, @Nullable ObjectRange 
     Manifest manifest = reader.head(request.getBucket(), request.getKey(), request.getVersionId());
     long rest = manifest.getSizeBytes() - request.getOffset();
     long length = request.getLength() <= 0 ? rest : Math.min(request.getLength(), rest);
-    boolean needsHash =
-        manifest.getSha256().isEmpty() && request.getLength() == 0 && !request.getAcceptsNoSha256();
     return new BlobDownload(
-        manifest,
-        reader.range(request.getBucket(), manifest, request.getOffset(), length),
-        needsHash ? reader.range(request.getBucket(), manifest, 0, manifest.getSizeBytes()) : null);
+        manifest, reader.range(request.getBucket(), manifest, request.getOffset(), length));
   }
 
   /** Sends the manifest, then the bytes. Blocks while the client is slower. */
-  void sendTo(ReplyStream<GetBlobResponse> replies, Sha256Cache digests) {
-    Manifest head =
-        toHash == null
-            ? manifest
-            : manifest.toBuilder().setSha256(digests.get(manifest.getVersion(), toHash)).build();
-    replies.send(GetBlobResponse.newBuilder().setManifest(head).build());
+  void sendTo(ReplyStream<GetBlobResponse> replies) {
+    replies.send(GetBlobResponse.newBuilder().setManifest(manifest).build());
     range.read(bytes -> sendPieces(replies, bytes));
   }
 

@@ -63,7 +63,6 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
   private final SpaceGate gate;
   private final AuthInterceptor authInterceptor;
   private final StreamLimit downloads = new StreamLimit();
-  private final Sha256Cache digests = new Sha256Cache();
 
   /**
    * @param log signs commands for the current call
@@ -174,7 +173,7 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
                             request.getVersionId()),
                         request);
               }
-              download.sendTo(replies, digests);
+              download.sendTo(replies);
             }));
   }
 

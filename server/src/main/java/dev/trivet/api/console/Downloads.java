@@ -36,7 +36,6 @@ final class Downloads {
                     .setBucket(query.get("bucket"))
                     .setKey(query.get("key"))
                     .setVersionId(query.get("version"))
-                    .setAcceptsNoSha256(true)
                     .build(),
                 query.get("key")),
         message -> {

@@ -31,10 +31,7 @@ import java.util.stream.Stream;
  * call with an id, even an empty one, carries {@link #ONCE}, from which the client knows that it
  * may retry writes here. Calls without an id cost nothing.
  *
- * <p>Earlier versions sent that metadata for every call, but deduplicated only puts, deletes and
- * transactions. For all other writes, clients prefix the id with {@link #STRICT}: those versions
- * reject an id that they cannot parse, and so apply nothing twice. Likewise, this version rejects
- * an id on a call that is not a single log command.
+ * <p>An id on a call that is not a single log command is rejected.
  */
 public final class RequestIds implements ServerInterceptor {
   /** A {@link RequestId}. An empty one only probes whether the node supports ids. */
@@ -45,11 +42,7 @@ public final class RequestIds implements ServerInterceptor {
   static final Metadata.Key<String> ONCE =
       Metadata.Key.of("trivet-requests", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Clients recognize by this text that the id was rejected, and resend the write without it. */
   private static final String NO_ID = "trivet-request-bin is no id";
-
-  /** No protobuf message starts with this byte. */
-  static final byte STRICT = 0;
 
   private static final Set<String> NUMBERED =
       Stream.of(
@@ -114,8 +107,7 @@ public final class RequestIds implements ServerInterceptor {
     }
     RequestId id;
     try {
-      int first = sent.length > 0 && sent[0] == STRICT ? 1 : 0;
-      id = RequestId.parser().parseFrom(sent, first, sent.length - first);
+      id = RequestId.parseFrom(sent);
     } catch (InvalidProtocolBufferException e) {
       return refused(call, ErrorCode.INVALID_ARGUMENT.exception(NO_ID, e));
     }

@@ -11,7 +11,6 @@ import dev.trivet.proto.console.Finding.Kind;
 import dev.trivet.proto.console.Verdict;
 import dev.trivet.proto.console.Verdict.Level;
 import dev.trivet.proto.layout.MemberShare;
-import dev.trivet.state.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -329,9 +328,7 @@ public final class ClusterVerdict {
   }
 
   private boolean isFurtherServer(MemberStatus waiting) {
-    return voters.size() == 3
-        && status.getFeatureLevel() >= FeatureLevel.LAYOUT
-        && member(waiting.getName()).isEmpty();
+    return voters.size() == 3 && member(waiting.getName()).isEmpty();
   }
 
   private static List<String> names(List<MemberStatus> members, Predicate<MemberStatus> filter) {

@@ -11,7 +11,6 @@ import dev.trivet.proto.scrub.ScrubGrpc;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.proto.scrub.ScrubStatus;
 import dev.trivet.proto.scrub.StartScrubRequest;
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -94,11 +93,10 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
   private static ScrubReport.Builder reportOf(Future<ScrubReport> response) {
     try {
       return response.get().toBuilder();
-    } catch (ExecutionException e) {
-      boolean isOld = Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED;
+    } catch (ExecutionException _) {
       return ScrubReport.newBuilder()
           .setState(ScrubReport.State.UNREACHABLE)
-          .setError(isOld ? "its version cannot scrub" : "it does not respond");
+          .setError("it does not respond");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);

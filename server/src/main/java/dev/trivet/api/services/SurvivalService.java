@@ -15,7 +15,6 @@ import dev.trivet.proto.services.ServicesGrpc;
 import dev.trivet.proto.services.SilenceReport;
 import dev.trivet.proto.services.SilenceReports;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
@@ -45,19 +44,14 @@ public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
         () -> {
           // Apply checks both again, but by then a rejected report would be in every node's log.
           Calls.awaitBarrier(log.readBarrier());
-          ServerReport storable;
           try (ReadView view = store.view()) {
             auth.caller().requireRootOrRole(view, DriverRole.NAME);
-            storable =
-                FeatureLevel.in(view) < FeatureLevel.VERSION_0_6
-                    ? ServerReports.withoutFailover(report)
-                    : report;
           }
           String fault = ServerReports.fault(report);
           if (fault != null) {
             throw ErrorCode.INVALID_ARGUMENT.exception(fault);
           }
-          Command command = Command.newBuilder().setServerReport(storable).build();
+          Command command = Command.newBuilder().setServerReport(report).build();
           var _ = Calls.accepted(Calls.await(log.propose(command)));
           return Reported.getDefaultInstance();
         });

@@ -9,6 +9,7 @@ import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.NonBlockingService;
 import dev.trivet.api.space.SpaceGate;
 import dev.trivet.api.space.SpaceMonitor;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.AttributesResponse;
 import dev.trivet.proto.api.CloseSessionRequest;
@@ -49,14 +50,12 @@ import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.PurgeTrash;
 import dev.trivet.proto.log.RenewSession;
-import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.StorageAccess;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
@@ -125,12 +124,10 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setQuotaBytes(request.getQuotaBytes())
             .setFrom(request.getFrom())
             .setShared(request.getShared())
+            .setSharingValue(request.getSharingValue())
             .setIfAbsent(request.getIfAbsent());
-    if (request.hasClaim() && featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA) {
+    if (request.hasClaim()) {
       create.setClaim(request.getClaim());
-    }
-    if (!isImplied(request.getSharing())) {
-      create.setSharingValue(request.getSharingValue());
     }
     if (request.hasSnapshotSchedule()) {
       create.setSnapshotSchedule(request.getSnapshotSchedule());
@@ -159,18 +156,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void updateVolume(UpdateVolume request, StreamObserver<VolumeResponse> observer) {
-    UpdateVolume update =
-        isImplied(request.getSharing()) ? request.toBuilder().clearSharing().build() : request;
-    propose(observer, Command.newBuilder().setUpdateVolume(update), VolumeDescriptions::response);
-  }
-
-  /** Without delegations every volume is strict, and the field must not enter the log. */
-  private boolean isImplied(Sharing sharing) {
-    return sharing == Sharing.SHARING_STRICT && !hasDelegations();
-  }
-
-  private boolean hasDelegations() {
-    return featureLevel.getAsInt() >= FeatureLevel.LARGE_DATA;
+    propose(observer, Command.newBuilder().setUpdateVolume(request), VolumeDescriptions::response);
   }
 
   @Override
@@ -184,15 +170,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     try (ReadView view = store.view()) {
       isRoot = authInterceptor.caller().restrictedUser(view) == null;
     }
-    // Below feature level 1 there is no trash, and the field must not enter the log.
-    boolean purge = request.getPurge() && read(FeatureLevel::in) >= FeatureLevel.STORAGE_CONTROL;
     Command.Builder command =
         Command.newBuilder()
             .setDeleteVolume(
                 DeleteVolume.newBuilder()
                     .setName(request.getName())
                     .setId(request.getId())
-                    .setPurge(purge));
+                    .setPurge(request.getPurge()));
     Outcome outcome =
         Calls.accepted(Calls.await(log.propose(RequestIds.numbered(command).build())));
     if (!outcome.hasVolume()) {
@@ -260,6 +244,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
 
   @Override
   public void openSession(OpenSessionRequest request, StreamObserver<SessionResponse> observer) {
+    if (request.getCanShare() && !request.getCanReportLocks()) {
+      observer.onError(
+          Statuses.of(
+              ErrorCode.NOT_PERMITTED.exception(
+                  "this mount is too old for the cluster: update it, or its volume driver, to version 0.6.0 or later")));
+      return;
+    }
     space.refresh();
     long id = request.getSessionId();
     while (id == 0) {
@@ -270,12 +261,11 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
             .setVolume(request.getVolume())
             .setHolder(request.getHolder())
             .setTtlMillis(request.getTtlMillis())
-            .setCanShare(
-                request.getCanShare() && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE)
-            .setCanDelegate(request.getCanDelegate() && hasDelegations())
-            .setCanReportLocks(request.getCanReportLocks() && hasLockEpochs())
+            .setCanShare(request.getCanShare())
+            .setCanDelegate(request.getCanDelegate())
+            .setCanReportLocks(request.getCanReportLocks())
             .setSessionId(id);
-    if (request.hasLease() && grantsLeases()) {
+    if (request.hasLease()) {
       open.setLease(request.getLease());
     }
     commit(observer, Command.newBuilder().setOpenSession(open), this::session);
@@ -285,21 +275,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
   public void renewSession(RenewSessionRequest request, StreamObserver<SessionResponse> observer) {
     space.refresh();
     RenewSession.Builder renew = RenewSession.newBuilder().setSessionId(request.getSessionId());
-    renew.setCanDelegate(request.getCanDelegate() && hasDelegations());
-    renew.setCanReportLocks(request.getCanReportLocks() && hasLockEpochs());
+    renew.setCanDelegate(request.getCanDelegate());
+    renew.setCanReportLocks(request.getCanReportLocks());
     renew.setAcknowledged(request.getAcknowledged()).setFlushed(request.getFlushed());
-    if (request.hasLease() && grantsLeases()) {
+    if (request.hasLease()) {
       renew.setLease(request.getLease());
     }
     commit(observer, Command.newBuilder().setRenewSession(renew), this::session);
-  }
-
-  private boolean hasLockEpochs() {
-    return featureLevel.getAsInt() >= FeatureLevel.VERSION_0_5;
-  }
-
-  private boolean grantsLeases() {
-    return featureLevel.getAsInt() >= FeatureLevel.SHORT_LEASES;
   }
 
   @Override
@@ -390,7 +372,6 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
       return;
     }
     Context call = Context.current();
-    boolean reportsIndex = reportsIndex();
     Command.Builder command =
         Command.newBuilder()
             .setMutateVolume(
@@ -413,8 +394,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
                             call,
                             request.getSessionId(),
                             Calls.accepted(committed).getMutate())
-                        .thenApply(
-                            result -> mutated(result, reportsIndex ? committed.index() : 0))),
+                        .thenApply(result -> mutated(result, committed.index()))),
         Function.identity());
   }
 
@@ -450,21 +430,13 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     commit(observer, command, (outcome, _) -> answer.apply(outcome));
   }
 
-  /**
-   * Like {@link #propose}, for responses that report the log index. It is 0 until every node serves
-   * reads by index.
-   */
+  /** Like {@link #propose}, for responses that report the log index. */
   private <A> void commit(
       StreamObserver<A> observer, Command.Builder command, BiFunction<Outcome, Long, A> answer) {
-    boolean reportsIndex = reportsIndex();
     Calls.answer(
         observer,
         gate.proposeForCall(command),
-        committed -> answer.apply(Calls.accepted(committed), reportsIndex ? committed.index() : 0));
-  }
-
-  private boolean reportsIndex() {
-    return featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE;
+        committed -> answer.apply(Calls.accepted(committed), committed.index()));
   }
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {

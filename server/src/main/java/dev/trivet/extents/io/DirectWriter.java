@@ -17,8 +17,7 @@ import org.slf4j.LoggerFactory;
  * with the bytes. Nothing is durable before the caller syncs the file.
  *
  * <p>A replica writes one chunk of 1 MiB while the next arrives in its socket, and syncs in the
- * background every 8 MiB. Extents under 1 MiB, chunks on the heap and clusters below feature level
- * 7 use the page cache.
+ * background every 8 MiB. Extents under 1 MiB and chunks on the heap use the page cache.
  *
  * <p>Used by one thread at a time.
  */

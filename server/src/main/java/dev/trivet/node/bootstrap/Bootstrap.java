@@ -2,6 +2,7 @@ package dev.trivet.node.bootstrap;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
@@ -115,6 +116,12 @@ public final class Bootstrap {
     Member self = identity.self();
     String cluster = "";
     for (IntroduceResponse response : responses.values()) {
+      if (!ServedLevel.isReachedBy(response.getMaxFeatureLevel())) {
+        say(
+            "is waiting until %s runs version 0.6.0 or later"
+                .formatted(response.getSelf().getName()));
+        return null;
+      }
       if (response.getClusterId().isEmpty()) {
         continue;
       }
@@ -125,7 +132,8 @@ public final class Bootstrap {
       }
       if (MemberMessages.readAll(response.getMembersList()).contains(self)
           || MemberMessages.readAll(response.getAdmittingList()).contains(self)) {
-        return new Identity(self, response.getClusterId(), List.of(), false);
+        return new Identity(
+            self, response.getClusterId(), List.of(), false, response.getInitialFeatureLevel());
       }
       cluster = response.getClusterId();
     }

@@ -1,5 +1,6 @@
 package dev.trivet.node.bootstrap;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -65,7 +66,7 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
             .setSelf(MemberMessages.write(own.self()))
             .setClusterId(own.clusterId())
             .setMaxFeatureLevel(FeatureLevel.HIGHEST)
-            .setInitialFeatureLevel(own.initialFeatureLevel())
+            .setInitialFeatureLevel(Math.max(own.initialFeatureLevel(), featureLevel.getAsInt()))
             .addAllFounders(MemberMessages.writeAll(own.founders()))
             .addAllMembers(MemberMessages.writeAll(members.get()))
             .addAllAdmitting(MemberMessages.writeAll(admitting.get()))
@@ -75,10 +76,10 @@ public final class BootstrapService extends FoundingGrpc.FoundingImplBase {
 
   /** The error is one that every older build knows, so that it can log the reason. */
   private void requireSupport(IntroduceRequest request) {
-    int level = featureLevel.getAsInt();
+    int level = Math.max(featureLevel.getAsInt(), ServedLevel.LOWEST);
     if (request.getMaxFeatureLevel() < level) {
       throw ErrorCode.DATA_TOO_NEW.exception(
-          "the cluster is at feature level %d, node %s supports levels up to %d: upgrade it"
+          "the cluster needs feature level %d, node %s supports levels up to %d: upgrade it"
               .formatted(level, request.getSelf().getName(), request.getMaxFeatureLevel()));
     }
   }

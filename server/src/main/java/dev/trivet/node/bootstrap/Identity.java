@@ -13,8 +13,8 @@ import java.util.List;
  * @param founders the initial voters, including this node; empty for a node that joined later,
  *     which gets the configuration from the log
  * @param isComplete the directory has held all of a member's files, so a missing one was lost
- * @param initialFeatureLevel the highest level that all initial members supported; 0 for a node
- *     that joined later
+ * @param initialFeatureLevel the level that the cluster had, or began with, when this node joined;
+ *     0 if that is not known
  */
 public record Identity(
     Member self,

@@ -11,7 +11,6 @@ import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.recovery.GenerationReport;
 import dev.trivet.proto.recovery.GenerationsGrpc;
 import dev.trivet.replicate.CommandLog;
-import dev.trivet.state.cluster.FeatureLevel;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +41,6 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
   private final Generations generations;
   private final PeerNetwork peers;
   private final CommandLog log;
-  private final IntSupplier featureLevel;
   private final Duty duty =
       Duty.named("generations", Schedule.every(ROUND).startingAtOnce())
           .logging(DutyEvents.failingAs(getMarker("GenerationExchange.round-failed")))
@@ -54,12 +51,10 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
   /** When the current generation began. Confined to the thread. */
   private @Nullable Progress counted;
 
-  public GenerationExchange(
-      Generations generations, PeerNetwork peers, CommandLog log, IntSupplier featureLevel) {
+  public GenerationExchange(Generations generations, PeerNetwork peers, CommandLog log) {
     this.generations = generations;
     this.peers = peers;
     this.log = log;
-    this.featureLevel = featureLevel;
   }
 
   public void start() {
@@ -79,10 +74,7 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
 
   void round() throws IOException, InterruptedException {
     Progress now = new Progress(log.leadership().term(), log.appliedIndex());
-    boolean advances =
-        exchangeWithAll()
-            && featureLevel.getAsInt() >= FeatureLevel.EXTENDED_STORAGE
-            && !now.equals(counted);
+    boolean advances = exchangeWithAll() && !now.equals(counted);
     generations.save(advances);
     if (advances) {
       counted = now;

@@ -22,7 +22,7 @@ import java.io.IOException;
  *
  * <p>A call is rejected if either side is behind what the other has seen. That can also hit a call
  * that was overtaken by a newer report; it is retried like a lost one. A call without a report is
- * from an older version, and passes.
+ * from release 0.1.0, and passes until {@code LevelRaise} has stopped this node.
  */
 public final class GenerationGuard implements RaftCallGuard {
   private static final Metadata.Key<GenerationReport> HEADER =

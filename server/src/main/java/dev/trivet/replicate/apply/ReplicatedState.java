@@ -26,7 +26,6 @@ import dev.trivet.replicate.snapshot.SnapshotDirectories;
 import dev.trivet.replicate.snapshot.SnapshotSizeTrigger;
 import dev.trivet.state.Applied;
 import dev.trivet.state.StateMachine;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.Store;
 import java.io.IOException;
@@ -316,7 +315,7 @@ public final class ReplicatedState extends BaseStateMachine {
     snapshotTrigger.clear();
     try {
       RaftServer.Division started = division;
-      if (started == null || state.featureLevel() < FeatureLevel.LARGE_DATA) {
+      if (started == null) {
         return retention.purgeIndex(snapshots.write(state.store()).index());
       }
       LogPosition position = snapshots.write(state.store(), retention.maxHeldEntries());

@@ -12,8 +12,9 @@ import java.util.function.Supplier;
 /**
  * Keeps commands out of the log that some member could not apply, or would apply differently.
  *
- * <p>The node that receives a request checks it, because the leader may be an older build that
- * checks nothing. The leader checks again, because the sender may be a newer build. Thread-safe.
+ * <p>The node that receives a request checks it, because the leader may be an older build that does
+ * not know its level. The leader checks again, because the sender may be a newer build.
+ * Thread-safe.
  */
 public final class CommandGate {
   private final IntSupplier appliedLevel;

@@ -18,7 +18,6 @@ import dev.trivet.proto.peer.ReadBarrierResponse;
 import dev.trivet.proto.peer.StandingRequest;
 import dev.trivet.proto.peer.StandingResponse;
 import dev.trivet.replicate.apply.HashHistory;
-import dev.trivet.replicate.propose.ForwardedGroup;
 import dev.trivet.replicate.propose.ForwardedGroups;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -43,14 +42,6 @@ final class PeerService extends PeersGrpc.PeersImplBase {
             .setMember(replica.peerId())
             .build();
     reply(CompletableFuture.completedFuture(response), observer);
-  }
-
-  /** Releases 0.1.0 and 0.2.0 switch to this RPC once a stream has failed with UNIMPLEMENTED. */
-  @Override
-  public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    var _ =
-        ForwardedGroup.propose(request.getCommandsList(), replica::proposeHere, observer::onNext)
-            .thenRun(observer::onCompleted);
   }
 
   @Override

@@ -1,17 +1,12 @@
 package dev.trivet.state.cluster;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.blobs.BucketConfig;
-import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
-import dev.trivet.proto.log.ExpireDue;
-import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.RaiseFeatureLevel;
-import dev.trivet.proto.sharing.LockRange;
-import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Rows;
@@ -25,6 +20,9 @@ import dev.trivet.store.StoreFormat;
  * while the cluster is at level N, this build writes exactly the rows that a build whose highest
  * level is N writes. Nodes of both builds can therefore be mixed, and an upgrade can be undone
  * until it is finalized.
+ *
+ * <p>A cluster serves only from {@link ServedLevel#LOWEST} on. The rules of the lower levels remain
+ * in apply, because any start may replay a log from its first entry.
  */
 public final class FeatureLevel {
   /** Owners and permissions of volumes and buckets, the trash, quota changes, settings. */
@@ -67,239 +65,42 @@ public final class FeatureLevel {
     return (int) Counter.FEATURE_LEVEL.in(rows);
   }
 
-  /** The lowest level at which a command may enter the log. */
+  /**
+   * The lowest level at which a command may enter the log. It is 0 for the commands of version 0.6,
+   * because no node proposes anything below that level.
+   */
   public static int requiredBy(Command command) {
-    if (command.hasEndToken()
+    return extendsAccess(command) || extendsVolumes(command) || extendsRecords(command)
+        ? VERSION_0_7
+        : 0;
+  }
+
+  private static boolean extendsAccess(Command command) {
+    return command.hasEndToken()
         || command.hasUpdateAccessKey()
         || !command.getIssueToken().getSecretSha256().isEmpty()
         || !command.getCreateAccessKey().getSettings().getBucket().isEmpty()
-        || command.getCreateAccessKey().getSettings().getLifetimeMillis() != 0) {
-      return VERSION_0_7;
-    }
-    if (command.getUpdateVolume().hasStackOptions()
+        || command.getCreateAccessKey().getSettings().getLifetimeMillis() != 0;
+  }
+
+  private static boolean extendsVolumes(Command command) {
+    return command.getUpdateVolume().hasStackOptions()
         || command.getVolumeSnapshot().hasFlush()
         || command.getRenewSession().getFlushed() != 0
         || command.getMutateVolume().getOperationsList().stream()
-            .anyMatch(each -> each.getSetXattr().hasExists())) {
-      return VERSION_0_7;
-    }
-    if (command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()
-        || command.getCreateVolume().getSkipsBackups()
-        || command.getUpdateVolume().hasSkipsBackups()
-        || command.getObject().getUpdateBucket().hasSkipsBackups()) {
-      return VERSION_0_7;
-    }
-    if (command.getPurgeTrash().getId() != 0
+            .anyMatch(each -> each.getSetXattr().hasExists())
+        || command.getPurgeTrash().getId() != 0
         || command.getDeleteVolume().getId() != 0
         || command.getVolumeSnapshot().getDelete().hasId()
-        || command.getVolumeSnapshot().getRollback().hasId()
-        || command.getWebhook().getProgress().getIsDelivered()) {
-      return VERSION_0_7;
-    }
-    if (command.getStandby().getBegin().getLogIndex() != 0
-        || command.getBackupRun().getHistory().getAdded().getLacksStacks()
-        || ServerReports.concernsFailover(command.getServerReport())) {
-      return VERSION_0_6;
-    }
-    if (command.getStandby().getPromote().getRevisionBump() != 0
-        || command.getRestoreStep().getFinish().getRevisionBump() != 0
-        || command.getRestore().getEnd().getRevisionBump() != 0
-        || command.getBackupRun().getHistory().getAdded().getSiteValue() != 0
-        || command.getCreateVolume().getSpares()
-        || command.getUpdateVolume().hasSpares()
-        || command.getWebhook().getSet().getSettings().hasCaCertificates()) {
-      return VERSION_0_5;
-    }
-    if (command.getObject().hasTransfer()
-        || !command.getCreateAccessKey().getEncryptedSecret().isEmpty()) {
-      return LARGE_DATA;
-    }
-    if (command.hasWebhook()
-        || command.getObject().getConfigureBucket().getKind() == BucketConfig.Kind.NOTIFICATION) {
-      return LARGE_DATA;
-    }
-    if (concernsStallsOrLockQueue(command.getUpdateMount())
-        || concernsLockEpochs(command)
-        || command.getRenewSession().getAcknowledged() != 0
-        || command.getMutateVolume().getFollows() != 0) {
-      return VERSION_0_5;
-    }
-    if (concernsDelegations(command)) {
-      return LARGE_DATA;
-    }
-    if (command.getOpenSession().hasLease() || command.getRenewSession().hasLease()) {
-      return SHORT_LEASES;
-    }
-    if (command.getCreateVolume().hasRoot() || concernsMappedFiles(command)) {
-      return LARGE_DATA;
-    }
-    if (command.getCreateVolume().hasClaim() || command.getUpdateVolume().hasClaim()) {
-      return LARGE_DATA;
-    }
-    if (command.getBackupRun().hasSchedule() || command.getBackupRun().hasVerification()) {
-      return LARGE_DATA;
-    }
-    if (usesSnapshots(command)) {
-      return usesMonthlySnapshots(command) ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
-    }
-    return switch (command.getKindCase()) {
-      case LAYOUT -> command.getLayout().getUpdateMember().hasIsFull() ? LARGE_DATA : LAYOUT;
-      case CHANGE_SETTINGS ->
-          command.getChangeSettings().hasHealAfterMillis()
-                  || command.getChangeSettings().hasMoveBytesPerSecond()
-              ? LAYOUT
-              : STORAGE_CONTROL;
-      case SET_BUCKET_OWNER, UNDELETE_VOLUME, PURGE_TRASH, GRANT_STORAGE, REVOKE_STORAGE ->
-          STORAGE_CONTROL;
-      case CREATE_ACCESS_KEY, DELETE_ACCESS_KEY -> EXTENDED_STORAGE;
-      case BACKUP_RUN -> command.getBackupRun().hasHistory() ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
-      case RESTORE_STEP -> EXTENDED_STORAGE;
-      case STANDBY -> LARGE_DATA;
-      case ERASURE, SERVER_REPORT -> VERSION_0_5;
-      case EXPIRE_DUE -> pausesWork(command.getExpireDue()) ? VERSION_0_5 : 0;
-      case OBJECT ->
-          command.getObject().getEvaluatedTagsCount() > 0 ? BOUNDED_COMMANDS : EXTENDED_STORAGE;
-      case MAINTAIN_OBJECTS -> EXTENDED_STORAGE;
-      // Such an id stands for a bucket's small objects.
-      case MOVE_SLICES ->
-          command.getMoveSlices().getVolumeId() >= 1L << 62 ? LARGE_DATA : EXTENDED_STORAGE;
-      case RECORD_DEAD_BYTES -> EXTENDED_STORAGE;
-      case VOLUME_SNAPSHOT -> EXTENDED_STORAGE;
-      case UPDATE_MOUNT -> command.getUpdateMount().getPublish() ? SHORT_LEASES : EXTENDED_STORAGE;
-      case DESCRIBE_SESSION -> BOUNDED_COMMANDS;
-      case OPEN_SESSION -> command.getOpenSession().getCanShare() ? EXTENDED_STORAGE : 0;
-      case DELETE_VOLUME -> command.getDeleteVolume().getPurge() ? STORAGE_CONTROL : 0;
-      case CREATE_VOLUME ->
-          command.getCreateVolume().getDurabilityValue() == 0
-                  && !command.getCreateVolume().getShared()
-                  && !command.getCreateVolume().hasDriverMountOptions()
-              ? 0
-              : EXTENDED_STORAGE;
-      case UPDATE_VOLUME ->
-          command.getUpdateVolume().getDurabilityValue() == 0
-                  && !command.getUpdateVolume().hasShared()
-              ? STORAGE_CONTROL
-              : EXTENDED_STORAGE;
-      case MUTATE_VOLUME -> requiredBy(command.getMutateVolume());
-      case JOURNAL -> REPLICATED_JOURNAL;
-      default -> 0;
-    };
+        || command.getVolumeSnapshot().getRollback().hasId();
   }
 
-  private static boolean pausesWork(ExpireDue command) {
-    return command.getPausesBackfill() || command.getPausesClones() || command.getPausesMerge();
-  }
-
-  private static boolean concernsStallsOrLockQueue(MountUpdate update) {
-    return update.hasStalls()
-        || update.hasReturned()
-        || update.getKeptCount() > 0
-        || update.getLocks().hasAwaited()
-        || update.getLockWaitEnded() != 0;
-  }
-
-  private static boolean concernsLockEpochs(Command command) {
-    MountUpdate update = command.getUpdateMount();
-    return command.getOpenSession().getCanReportLocks()
-        || command.getRenewSession().getCanReportLocks()
-        || update.hasLocksStored()
-        || update.getLockEpoch() != 0
-        || update.getLockHoldersCount() > 0
-        || update.getLocks().getIsHeld();
-  }
-
-  private static boolean concernsDelegations(Command command) {
-    return switch (command.getKindCase()) {
-      case CREATE_VOLUME -> command.getCreateVolume().getSharingValue() != 0;
-      case UPDATE_VOLUME -> command.getUpdateVolume().getSharingValue() != 0;
-      case OPEN_SESSION -> command.getOpenSession().getCanDelegate();
-      case RENEW_SESSION -> command.getRenewSession().getCanDelegate();
-      case UPDATE_MOUNT ->
-          command.getUpdateMount().getRecallCount() > 0
-              || command.getUpdateMount().getReturnStateValue() != 0;
-      case JOURNAL ->
-          command.getJournal().getReplay().getEntriesList().stream()
-              .flatMap(entry -> entry.getOperationsList().stream())
-              .anyMatch(FeatureLevel::concernsDelegations);
-      default -> false;
-    };
-  }
-
-  private static boolean concernsDelegations(Operation operation) {
-    return operation.getIsDelegated()
-        || switch (operation.getKindCase()) {
-          case OFFER_INODES, CLAIM_INODES, RETURN_INODES -> true;
-          case MAKE_NODE -> operation.getMakeNode().getDelegate();
-          case RESERVE_INODES -> operation.getReserveInodes().getDelegate();
-          default -> false;
-        };
-  }
-
-  private static boolean concernsMappedFiles(Command command) {
-    return switch (command.getKindCase()) {
-      case UPDATE_VOLUME -> command.getUpdateVolume().getDismissConflict();
-      case UPDATE_MOUNT ->
-          command.getUpdateMount().getMappedConflictInode() != 0
-              || command.getUpdateMount().getLocks().getRangesList().stream()
-                  .anyMatch(LockRange::getGuardsMemory);
-      default -> false;
-    };
-  }
-
-  private static boolean usesSnapshots(Command command) {
-    return switch (command.getKindCase()) {
-      case CREATE_VOLUME ->
-          !command.getCreateVolume().getFrom().isEmpty()
-              || command.getCreateVolume().hasSnapshotSchedule();
-      case UPDATE_VOLUME -> command.getUpdateVolume().hasSnapshotSchedule();
-      case OPEN_SESSION -> command.getOpenSession().getVolume().contains("@");
-      default -> false;
-    };
-  }
-
-  private static boolean usesMonthlySnapshots(Command command) {
-    return command.getCreateVolume().getSnapshotSchedule().getMonthly() != 0
-        || command.getUpdateVolume().getSnapshotSchedule().getMonthly() != 0;
-  }
-
-  private static int requiredBy(MutateVolume command) {
-    int ofOperations =
-        command.getOperationsList().stream().mapToInt(FeatureLevel::requiredBy).max().orElse(0);
-    if (ofOperations >= LARGE_DATA) {
-      return ofOperations;
-    }
-    if (command.hasCheckpoint() || command.hasVoters()) {
-      return REPLICATED_JOURNAL;
-    }
-    return command.getFinishInodesCount() > 0 ? BOUNDED_COMMANDS : ofOperations;
-  }
-
-  private static int requiredBy(Operation operation) {
-    if (operation.getSetAttributes().getBirthTimeNanos() != 0 || concernsDelegations(operation)) {
-      return LARGE_DATA;
-    }
-    if (operation.getMakeNode().getMayBePrivate()) {
-      return SHORT_LEASES;
-    }
-    if (operation.getTimeNanos() != 0 || operation.getIsAdmitted()) {
-      return EXTENDED_STORAGE;
-    }
-    return switch (operation.getKindCase()) {
-      case RESERVE_INODES, SET_XATTR, PUNCH_HOLE, COPY_RANGE -> EXTENDED_STORAGE;
-      case ALLOCATE ->
-          operation.getAllocate().getKeepSize() || operation.getAllocate().getZero()
-              ? EXTENDED_STORAGE
-              : STORAGE_CONTROL;
-      case MAKE_NODE ->
-          operation.getMakeNode().getInode() != 0
-                  || operation.getMakeNode().getUnnamed()
-                  || operation.getMakeNode().getXattrsCount() > 0
-              ? EXTENDED_STORAGE
-              : 0;
-      case WRITE -> operation.getWrite().getAppend() ? EXTENDED_STORAGE : 0;
-      case LINK -> operation.getLink().getAllowUnnamed() ? EXTENDED_STORAGE : 0;
-      default -> 0;
-    };
+  private static boolean extendsRecords(Command command) {
+    return command.getBackupRun().getHistory().getAdded().getIsPlainByChoice()
+        || command.getCreateVolume().getSkipsBackups()
+        || command.getUpdateVolume().hasSkipsBackups()
+        || command.getObject().getUpdateBucket().hasSkipsBackups()
+        || command.getWebhook().getProgress().getIsDelivered();
   }
 
   /** The error for a request that needs a higher level than the cluster has. */

@@ -50,25 +50,6 @@ public final class ServerReports {
         : null;
   }
 
-  /** Whether the report has fields that need feature level 9. */
-  public static boolean concernsFailover(ServerReport report) {
-    return !report.getFailoverProblem().isEmpty()
-        || report.getSwarm().getServersList().stream()
-            .anyMatch(server -> server.getEvictedMillis() != 0 || server.getIsEvicted());
-  }
-
-  /** The report as feature level 8 can store it. */
-  public static ServerReport withoutFailover(ServerReport report) {
-    ServerReport.Builder older = report.toBuilder().clearFailoverProblem();
-    if (older.hasSwarm()) {
-      older
-          .getSwarmBuilder()
-          .getServersBuilderList()
-          .forEach(server -> server.clearEvictedMillis().clearIsEvicted());
-    }
-    return older.build();
-  }
-
   public static Outcome apply(EntryContext context, ServerReport report) {
     String fault = fault(report);
     if (fault != null) {

@@ -79,9 +79,11 @@ final class NameOperations {
     }
     OperationResult.Builder result = OperationResult.newBuilder();
     long number = numberFor(volume, operation, result);
-    int level = FeatureLevel.in(volume.context().rows());
     Attributes attributes =
-        InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos(), level);
+        InodeRules.newInode(operation, parent.getAttributes(), number, volume.nowNanos());
+    if (FeatureLevel.in(volume.context().rows()) < FeatureLevel.LARGE_DATA) {
+      attributes = attributes.toBuilder().clearBirthTimeNanos().build();
+    }
     boolean isDirectory = Modes.isDirectory(attributes);
     InodeRecord.Builder made =
         InodeRecord.newBuilder()

@@ -367,7 +367,7 @@ public final class VolumeCommands {
 
   private static InodeRecord root(EntryContext context, RootDirectory wanted) {
     long nowNanos = context.timeMillis() * 1_000_000;
-    boolean hasBirthTime = InodeRules.storesBirthTimes(FeatureLevel.in(context.rows()));
+    boolean hasBirthTime = FeatureLevel.in(context.rows()) >= FeatureLevel.LARGE_DATA;
     Attributes attributes =
         Attributes.newBuilder()
             .setInode(InodeRules.ROOT)

@@ -100,11 +100,7 @@ final class RequestIdsTest {
             .setSequence(sequence)
             .build();
     Metadata headers = new Metadata();
-    headers.put(
-        RequestIds.REQUEST,
-        ByteString.copyFrom(new byte[] {RequestIds.STRICT})
-            .concat(id.toByteString())
-            .toByteArray());
+    headers.put(RequestIds.REQUEST, id.toByteArray());
     return ClientCalls.blockingUnaryCall(
         ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)),
         method,

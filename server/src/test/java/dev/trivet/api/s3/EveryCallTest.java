@@ -240,7 +240,7 @@ final class EveryCallTest {
     prepare(
         root,
         "Volumes/OpenSession",
-        "volume: 'hidden' session_id: 9 ttl_millis: 3600000 can_share: true");
+        "volume: 'hidden' session_id: 9 ttl_millis: 3600000 can_share: true can_report_locks: true");
     prepare(root, "Blobs/CreateBucket", "bucket: 'hid'");
     prepare(root, "Blobs/CreateBucket", "bucket: 'hidden'");
     S3Client s3 = node.clientOf(root, "root");

@@ -77,11 +77,11 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
           new SteadyClock(),
           InstantSource.system());
   private final SpaceMonitor space = new SpaceMonitor(DiskSpace.UNKNOWN, List::of, store);
-  private final CommandGate gate = new CommandGate(() -> FeatureLevel.VERSION_0_5, 0);
+  private final CommandGate gate = new CommandGate(() -> FeatureLevel.VERSION_0_6, 0);
   private final int budgetBytes;
 
   ScriptedSession() {
-    var _ = propose(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_5));
+    var _ = propose(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_6));
     String open = "open_session { volume: 'v' ttl_millis: 9000 can_share: true %s }";
     for (String command :
         List.of(
@@ -101,7 +101,7 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
             space,
             new Random(1),
             users.guard(),
-            () -> FeatureLevel.VERSION_0_5);
+            () -> FeatureLevel.VERSION_0_6);
     node =
         new FramedSessions(
             volumes, mounts, new MountSessionsService(mounts, locks), new RequestMetrics());

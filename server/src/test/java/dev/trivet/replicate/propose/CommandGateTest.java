@@ -26,7 +26,7 @@ final class CommandGateTest {
           .addField(999, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
           .build();
   private static final Command UPDATE =
-      Command.newBuilder().setUpdateVolume(UpdateVolume.getDefaultInstance()).build();
+      Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSkipsBackups(true)).build();
 
   private final AtomicInteger level = new AtomicInteger();
   private final CommandGate gate = new CommandGate(level::get, 0);
@@ -60,10 +60,11 @@ final class CommandGateTest {
 
   @Test
   void aCommandOfAHigherLevelIsRejectedUnlessThisNodeOnlyLagged() {
-    assertThatThrownBy(() -> admit(UPDATE, 0).join()).hasMessageContaining("needs feature level 1");
+    assertThatThrownBy(() -> admit(UPDATE, 9).join())
+        .hasMessageContaining("needs feature level 10");
     assertThat(appended).isEmpty();
 
-    assertThat(admit(UPDATE, 1)).isCompleted();
+    assertThat(admit(UPDATE, 10)).isCompleted();
   }
 
   @Test

@@ -8,10 +8,8 @@ import com.google.protobuf.ByteString;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.log.Command;
-import dev.trivet.proto.log.RaiseFeatureLevel;
 import dev.trivet.replicate.ReplicaTimings;
 import dev.trivet.replicate.ratis.RaftFiles;
-import dev.trivet.state.cluster.FeatureLevel;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +36,7 @@ final class ArchiveCatchUpTest {
   @Tag("system")
   void itCatchesUpFromTheArchiveOfARestartedLeaderWhichThenDropsIt() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
-      Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
+      Member away = leaveBehind(cluster, 4);
       for (Node node : List.copyOf(cluster.nodes)) {
         cluster.stop(node);
         var _ = cluster.start(node.self);
@@ -59,7 +57,7 @@ final class ArchiveCatchUpTest {
   @Tag("long")
   void itGetsASnapshotIfTheStoreIsSmallerThanTheLogThatItMissed() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
-      Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 0);
+      Member away = leaveBehind(cluster, 0);
       write(cluster.leader(), 200);
 
       assertThat(snapshotsToCatchUp(cluster, away)).isPositive();
@@ -70,7 +68,7 @@ final class ArchiveCatchUpTest {
   @Tag("long")
   void itGetsASnapshotIfTheArchiveIsDamaged() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
-      Member away = leaveBehind(cluster, FeatureLevel.LARGE_DATA, 4);
+      Member away = leaveBehind(cluster, 4);
       assertThat(archived(cluster)).isNotEmpty();
       for (File segment : archived(cluster)) {
         byte[] bytes = Files.readAllBytes(segment.toPath());
@@ -85,21 +83,11 @@ final class ArchiveCatchUpTest {
   }
 
   @Test
-  @Tag("long")
-  void nothingIsArchivedBeforeTheUpgradeIsFinalized() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder, TIMINGS)) {
-      var _ = leaveBehind(cluster, FeatureLevel.LARGE_DATA - 1, 4);
-
-      assertThat(archived(cluster)).isEmpty();
-    }
-  }
-
-  @Test
   @Tag("system")
   void aLongTransferNeitherKeepsTheLogOnTheHeapNorIsRepeated() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder, TIMINGS)) {
       Node leader = cluster.leader();
-      fill(leader, FeatureLevel.LARGE_DATA, 4);
+      fill(leader, 4);
       await().until(() -> leader.division().getStateMachine().getLatestSnapshot() != null);
       Node added = cluster.newcomer("n1", leader);
       Path arrivals = RaftFiles.group(cluster.folderOf(added.self), Node.CLUSTER).resolve("tmp");
@@ -118,13 +106,7 @@ final class ArchiveCatchUpTest {
     }
   }
 
-  private void fill(Node leader, int level, int storeMebibytes) throws Exception {
-    var _ =
-        get(
-            leader.replica.propose(
-                Command.newBuilder()
-                    .setRaiseFeatureLevel(RaiseFeatureLevel.newBuilder().setLevel(level))
-                    .build()));
+  private void fill(Node leader, int storeMebibytes) throws Exception {
     for (int i = 0; i < storeMebibytes; i++) {
       PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes(8)).setValue(bytes(1 << 20));
       var _ = get(leader.replica.propose(Command.newBuilder().setPut(put).build()));
@@ -132,9 +114,9 @@ final class ArchiveCatchUpTest {
   }
 
   /** Fills the store, stops a follower, and writes until the others have purged what it lacks. */
-  private Member leaveBehind(Cluster cluster, int level, int storeMebibytes) throws Exception {
+  private Member leaveBehind(Cluster cluster, int storeMebibytes) throws Exception {
     Node leader = cluster.leader();
-    fill(leader, level, storeMebibytes);
+    fill(leader, storeMebibytes);
     cluster.awaitApplied(leader.store.applied().index());
     Node away = cluster.nodes.stream().filter(node -> node != leader).findFirst().orElseThrow();
     cluster.stop(away);

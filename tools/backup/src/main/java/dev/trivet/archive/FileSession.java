@@ -92,11 +92,6 @@ public final class FileSession implements AutoCloseable {
     return files;
   }
 
-  /** What {@code SetAttributes} may carry of a file's birth time: 0 below feature level 7. */
-  public long storableBirthTime(Attributes file) {
-    return InodeRules.storesBirthTimes(session.featureLevel()) ? file.getBirthTimeNanos() : 0;
-  }
-
   Attributes attributes(long inode) {
     return calls.attributes(inode);
   }

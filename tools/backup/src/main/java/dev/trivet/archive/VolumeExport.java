@@ -28,9 +28,6 @@ public final class VolumeExport {
   /** Further holes of a file are written as zeros, which keeps its map importable. */
   private static final int MAX_RANGES = 200_000;
 
-  /** From this feature level on, a volume can be read as it is now, even while it is mounted. */
-  private static final int SNAPSHOT_LEVEL = 2;
-
   private final FileSession session;
   private final TarWriter tar;
   private final Consumer<String> warnings;
@@ -56,8 +53,8 @@ public final class VolumeExport {
   public static ArchiveSummary write(
       TrivetClient client, String source, OutputStream out, Consumer<String> warnings)
       throws IOException {
-    boolean hasSnapshots = client.cluster().status().getFeatureLevel() >= SNAPSHOT_LEVEL;
-    String name = hasSnapshots && !source.contains("@") ? source + "@now" : source;
+    var _ = client.cluster().requireSupported();
+    String name = source.contains("@") ? source : source + "@now";
     try (FileSession session = FileSession.open(client, name, "trivet volume export");
         DiskMap linked = new DiskMap()) {
       VolumeExport export = new VolumeExport(session, linked, out, warnings);

@@ -331,7 +331,7 @@ public final class VolumeImport {
             .setMode(attributes.getMode() & Modes.PERMISSION_BITS)
             .setUid(attributes.getUid())
             .setGid(attributes.getGid())
-            .setBirthTimeNanos(session.storableBirthTime(attributes))
+            .setBirthTimeNanos(attributes.getBirthTimeNanos())
             .setAccessTimeNanos(attributes.getAccessTimeNanos())
             .setModifyTimeNanos(attributes.getModifyTimeNanos());
     if (ArchiveEntry.type(attributes) == Modes.REGULAR) {

@@ -138,7 +138,7 @@ public final class BackupTransfer {
       Choices choices,
       Function<Repository, Definitions> definitions) {
     // Fails within the client's timeout if no node is reachable; later calls retry for longer.
-    ClusterStatusResponse cluster = client.cluster().status();
+    ClusterStatusResponse cluster = client.cluster().requireSupported();
     BackupCalls calls = new BackupCalls(client);
     return BackupRun.around(
         calls,
@@ -151,8 +151,7 @@ public final class BackupTransfer {
                 "a new repository needs a key: make one with 'head -c 32 /dev/urandom | base64 >backup.key',"
                     + " keep a copy elsewhere, and give it with --repo-key-file; or add --no-encryption");
           }
-          Repository repository =
-              Repository.openOrCreateFor(storage, options, cluster.getFeatureLevel());
+          Repository repository = Repository.openOrCreate(storage, options);
           BackupSummary backup =
               transfer(calls, repository, cluster, definitions.apply(repository));
           new HistoryReport(client, repository).added(backup, choices);
@@ -166,7 +165,6 @@ public final class BackupTransfer {
       ClusterStatusResponse cluster,
       Definitions definitions) {
     try (RepositoryLock lock = repository.lockShared()) {
-      repository.upgradeFor(cluster.getFeatureLevel());
       List<BackupSummary> existing = repository.backups().getBackupsList();
       EarlierRanges earlier = EarlierRanges.of(repository, existing, cluster.getClusterId());
       ClusterDamage damage = new ClusterDamage(calls);
@@ -206,11 +204,7 @@ public final class BackupTransfer {
   /** After a failure this object is released, because another attempt reads another instant. */
   private BackupTransfer readRows() {
     try {
-      calls.readRows(
-          repository.isEncrypted(),
-          damage.ranges(),
-          writer.splitsIndex() ? earlier : null,
-          this::accept);
+      calls.readRows(repository.isEncrypted(), damage.ranges(), earlier, this::accept);
       if (!root.hasEnd()) {
         throw ErrorCode.INTERNAL.exception("a node's stream of rows ended early");
       }
@@ -325,13 +319,8 @@ public final class BackupTransfer {
         }
       }
     }
-    if (writer.sharesFragments() && exported.getExtentsCount() > 0) {
+    if (exported.getExtentsCount() > 0) {
       bounds.add(rows, unsent);
-    }
-    if (!writer.splitsIndex() && draft.listBytes() > Storage.MAX_FILE_BYTES) {
-      throw ErrorCode.REPOSITORY_UNUSABLE.exception(
-          "the cluster has too many extents for a repository of format 1: run 'trivet cluster"
-              + " finalize-upgrade', or back up to a new repository");
     }
   }
 
@@ -456,11 +445,9 @@ public final class BackupTransfer {
         LostData.name(root, draft, chunks);
       }
     }
-    if (writer.splitsIndex()) {
-      sendParts();
-    }
+    sendParts();
     BackupIndex index = root.build();
-    byte[] indexBytes = writer.splitsIndex() ? index.toByteArray() : draft.inlineInto(index);
+    byte[] indexBytes = index.toByteArray();
     MetadataFile indexFile = repository.describe(indexBytes);
     long sentBytes =
         earlierSentBytes + writer.finish() + repository.write(StoredFile.of(indexFile), indexBytes);

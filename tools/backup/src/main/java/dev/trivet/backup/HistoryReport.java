@@ -20,13 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a cluster which of its backups a repository holds, for the console's history and the
- * verdict. It sends names, sizes and the repository's location, but no key and no credentials. It
- * does nothing below feature level 3.
+ * verdict. It sends names, sizes and the repository's location, but no key and no credentials.
  */
 public final class HistoryReport {
-  private static final int FEATURE_LEVEL = 3;
-  private static final int SITE_LEVEL = 8;
-  private static final int STACKS_LEVEL = 9;
   private static final int CHOICE_LEVEL = 10;
 
   /** Even with the longest names, these fit into the 32 KiB of a record. */
@@ -50,13 +46,12 @@ public final class HistoryReport {
     try {
       ClusterStatusResponse status = client.cluster().status();
       BackupRecord.Builder record = recordOf(backup).setIsEncrypted(repository.isEncrypted());
-      if (status.getFeatureLevel() >= SITE_LEVEL) {
-        record.setSite(
-            choices.isOffsite()
-                ? BackupRecord.Site.ELSEWHERE
-                : RepositorySite.of(storage, status.getMembersList()));
-      }
-      record.setLacksStacks(backup.getLacksStacks() && status.getFeatureLevel() >= STACKS_LEVEL);
+
+      record.setSite(
+          choices.isOffsite()
+              ? BackupRecord.Site.ELSEWHERE
+              : RepositorySite.of(storage, status.getMembersList()));
+      record.setLacksStacks(backup.getLacksStacks());
       record.setIsPlainByChoice(choices.mayBePlain() && status.getFeatureLevel() >= CHOICE_LEVEL);
       send(status, record.build(), Set.of());
     } catch (TrivetException e) {
@@ -73,9 +68,6 @@ public final class HistoryReport {
 
   private void send(
       ClusterStatusResponse status, @Nullable BackupRecord added, Set<String> pruned) {
-    if (status.getFeatureLevel() < FEATURE_LEVEL) {
-      return;
-    }
     BackupCalls calls = new BackupCalls(client);
     // The history first: a backup is recorded after it is stored, so a new one cannot seem gone.
     List<BackupRecord> history = calls.history();

@@ -2,21 +2,16 @@ package dev.trivet.backup;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.collect.Iterables;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.WireFormat;
 import dev.trivet.backup.format.SavedSection;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.localio.ScratchFile;
-import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.repository.SavedRange;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -65,7 +60,6 @@ final class IndexDraft implements AutoCloseable {
   private final DiskMap lost = new DiskMap();
   private final SectionIndex.Builder openPart = SectionIndex.newBuilder();
   private final AtomicLong contentBytes = new AtomicLong();
-  private long listBytes;
 
   /** Counts sections, ranges and what lies between them. Each lists an extent once. */
   private long scope;
@@ -167,7 +161,6 @@ final class IndexDraft implements AutoCloseable {
     ByteString part = openPart.build().toByteString();
     if (!part.isEmpty()) {
       parts.put(DiskMap.bytes(parts.size()), part);
-      listBytes += part.size();
       openPart.clear();
     }
   }
@@ -189,11 +182,6 @@ final class IndexDraft implements AutoCloseable {
   /** Of all chunks, and all extents that are not lost. */
   long contentBytes() {
     return contentBytes.get();
-  }
-
-  /** Of the lists of chunks and extents. */
-  long listBytes() {
-    return listBytes;
   }
 
   List<Section> sections() {
@@ -241,40 +229,6 @@ final class IndexDraft implements AutoCloseable {
         .addAllLostExtents(
             part.getExtentsList().stream().map(ExtentSize::getId).filter(lost::contains).toList())
         .build();
-  }
-
-  /**
-   * Serializes an index of format 1: the root with all lists inline. It concatenates each section
-   * and its parts, which protobuf parses as their merger.
-   */
-  byte[] inlineInto(BackupIndex root) {
-    try (ScratchFile index = new ScratchFile()) {
-      index.append(root.toBuilder().clearSections().build().toByteArray());
-      for (int section = 0; section < sections.size(); section++) {
-        Iterable<SectionIndex> messages =
-            Iterables.concat(List.of(root.getSections(section)), partsOf(section));
-        int length = 0;
-        for (SectionIndex message : messages) {
-          length += message.getSerializedSize();
-        }
-        index.append(sectionPrefix(length));
-        messages.forEach(message -> index.append(message.toByteArray()));
-      }
-      return index.read(0, Math.toIntExact(index.size()));
-    }
-  }
-
-  private static byte[] sectionPrefix(int length) {
-    int field = BackupIndex.SECTIONS_FIELD_NUMBER;
-    byte[] prefix = new byte[CodedOutputStream.computeUInt32Size(field, length)];
-    CodedOutputStream out = CodedOutputStream.newInstance(prefix);
-    try {
-      out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(length);
-    } catch (IOException e) {
-      throw new IllegalStateException("the array has the computed size", e);
-    }
-    return prefix;
   }
 
   @Override

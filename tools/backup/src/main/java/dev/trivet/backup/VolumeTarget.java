@@ -47,7 +47,7 @@ final class VolumeTarget {
             .setMode(file.permissions())
             .setUid(saved.getUid())
             .setGid(saved.getGid())
-            .setBirthTimeNanos(session.storableBirthTime(saved))
+            .setBirthTimeNanos(saved.getBirthTimeNanos())
             .setAccessTimeNanos(saved.getAccessTimeNanos())
             .setModifyTimeNanos(saved.getModifyTimeNanos());
     if (file.isRegular()) {

@@ -63,7 +63,7 @@ public final class BucketImport {
       settings.reportUnsupported();
       // The rules of an earlier import must not expire again what the source keeps by now. In a new
       // bucket the rules come last, so that they expire no version before its successors arrive.
-      boolean copiesRulesFirst = options.toleratesExpiry() && target.wasInUse();
+      boolean copiesRulesFirst = target.wasInUse();
       if (copiesRulesFirst) {
         settings.copyLifecycle(target);
       }

@@ -10,7 +10,6 @@ package dev.trivet.s3import;
  * @param isQuick do not compare the tags and locks of versions that were copied earlier
  * @param ignoresEtags verify all content by reading it twice
  * @param allowsPublic the copy may be public although the source is not known to be
- * @param toleratesExpiry the cluster tells the work of lifecycle rules from local writes
  */
 public record ImportOptions(
     int parallel,
@@ -20,5 +19,4 @@ public record ImportOptions(
     boolean isQuick,
     boolean ignoresEtags,
     boolean isDryRun,
-    boolean allowsPublic,
-    boolean toleratesExpiry) {}
+    boolean allowsPublic) {}

@@ -38,16 +38,11 @@ public final class FileUpload {
   private static final int CHUNK_BYTES = 256 << 10;
 
   /**
-   * After these errors a single put may still succeed: the cluster is too old for resumable
-   * uploads, the quota has no room for the parts beside the blob that they replace, or another
-   * process has ended the upload.
+   * After these errors a single put may still succeed: the quota has no room for the parts beside
+   * the blob that they replace, or another process has ended the upload.
    */
   private static final Set<ErrorCode> ONLY_OF_PARTS =
-      Set.of(
-          ErrorCode.UNIMPLEMENTED,
-          ErrorCode.UPGRADE_NOT_FINALIZED,
-          ErrorCode.BUCKET_QUOTA_EXCEEDED,
-          ErrorCode.UPLOAD_NOT_FOUND);
+      Set.of(ErrorCode.BUCKET_QUOTA_EXCEEDED, ErrorCode.UPLOAD_NOT_FOUND);
 
   private final Blobs blobs;
   private final PutBlobHeader header;

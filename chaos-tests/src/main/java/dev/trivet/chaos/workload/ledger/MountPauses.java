@@ -5,8 +5,6 @@ import dev.trivet.chaos.environment.Programs;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.volumes.MountStates;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,24 +14,15 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
 
 /** Pauses the process of a mount, for less or more than its lease. */
 public final class MountPauses {
   private static final Duration BRIEF = Duration.ofSeconds(1);
   private static final Duration LAPSE_LIMIT = Duration.ofSeconds(20);
-  private static final Duration EXPIRY_LIMIT = Duration.ofMinutes(1);
   private static final Duration WRITE_LIMIT = Duration.ofMinutes(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   private MountPauses() {}
-
-  /** False before an upgrade from 0.2 is finalized: a paused mount then expires. */
-  public static boolean hasLeases(List<String> endpoints) {
-    try (TrivetClient client = Clusters.connect(endpoints)) {
-      return client.cluster().status().getFeatureLevel() >= FeatureLevel.SHORT_LEASES;
-    }
-  }
 
   /** The mount must go on afterwards, whatever the others do. */
   public static void briefly(ProcessHandle mount) throws IOException, InterruptedException {
@@ -52,35 +41,12 @@ public final class MountPauses {
    */
   public static boolean untilLapsed(ProcessHandle mount, String volume, List<String> endpoints)
       throws IOException, InterruptedException {
-    return until(MountStates::isAnyLapsed, LAPSE_LIMIT, mount, volume, endpoints);
-  }
-
-  /**
-   * For a cluster without leases. The mount must be fenced afterwards, and the caller replaces it.
-   *
-   * @param others the number of other mounts of the volume
-   * @return false if its session was not seen to end, which faults of the cluster can prevent
-   */
-  public static boolean untilExpired(
-      ProcessHandle mount, int others, String volume, List<String> endpoints)
-      throws IOException, InterruptedException {
-    return until(
-        record -> record.getHoldersCount() == others, EXPIRY_LIMIT, mount, volume, endpoints);
-  }
-
-  private static boolean until(
-      Predicate<VolumeRecord> condition,
-      Duration limit,
-      ProcessHandle mount,
-      String volume,
-      List<String> endpoints)
-      throws IOException, InterruptedException {
-    long end = System.nanoTime() + limit.toNanos();
+    long end = System.nanoTime() + LAPSE_LIMIT.toNanos();
     signal(mount, "STOP");
     try (TrivetClient client = Clusters.connect(endpoints)) {
       while (System.nanoTime() - end < 0) {
         Thread.sleep(POLL_INTERVAL);
-        if (holds(condition, client, volume)) {
+        if (hasLapsed(client, volume)) {
           return true;
         }
       }
@@ -90,10 +56,9 @@ public final class MountPauses {
     }
   }
 
-  private static boolean holds(
-      Predicate<VolumeRecord> condition, TrivetClient client, String volume) {
+  private static boolean hasLapsed(TrivetClient client, String volume) {
     try {
-      return condition.test(client.volumes().get(volume));
+      return MountStates.isAnyLapsed(client.volumes().get(volume));
     } catch (TrivetException _) {
       return false;
     }

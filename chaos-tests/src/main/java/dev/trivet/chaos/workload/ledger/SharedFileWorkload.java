@@ -159,21 +159,7 @@ public final class SharedFileWorkload implements Workload {
   /** Runs before the writers and the faults start. */
   private void pauseWithoutCompetitor() throws IOException, InterruptedException {
     Thread.sleep(SETTLING);
-    if (MountPauses.hasLeases(endpoints)) {
-      expectLapse();
-    } else {
-      expectExpiry();
-    }
-  }
-
-  private void expectExpiry() throws IOException, InterruptedException {
-    if (!MountPauses.untilExpired(process(1).handle(), MOUNTS - 1, volume, endpoints)) {
-      violations.add("the session of a paused mount did not expire");
-    } else if (data(1).resolve("after-expiry").toFile().mkdir()) {
-      violations.add("an expired mount changed the volume");
-    }
-    process(1).close();
-    mount(1);
+    expectLapse();
   }
 
   private void expectLapse() throws IOException, InterruptedException {

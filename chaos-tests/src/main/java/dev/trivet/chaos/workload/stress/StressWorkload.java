@@ -96,13 +96,12 @@ public final class StressWorkload implements HistoryWorkload {
   private void supervise() {
     Random random = new Random(seed + name.hashCode());
     try {
-      boolean hasLeases = MountPauses.hasLeases(endpoints);
       superviseUntil(() -> teams.stream().allMatch(team -> hasMoreChecks(team, 0)));
       superviseFor(Duration.ofSeconds(random.nextInt(10, 20)), () -> false);
       // Even the shortest run includes one crash.
       endMount(random, true);
       while (true) {
-        pauseMount(random, hasLeases);
+        pauseMount(random);
         superviseFor(Duration.ofSeconds(random.nextInt(10, 40)), () -> false);
         if (isStopping || areTeamsFinished()) {
           break;
@@ -147,8 +146,7 @@ public final class StressWorkload implements HistoryWorkload {
   }
 
   /** Pauses a mount within its lease, and then beyond it. Only a shared one has a competitor. */
-  private void pauseMount(Random random, boolean hasLeases)
-      throws IOException, InterruptedException {
+  private void pauseMount(Random random) throws IOException, InterruptedException {
     List<Path> directories = mounts.directories();
     int number = random.nextInt(directories.size());
     WorkloadMount mount = mounts.get(number);
@@ -169,12 +167,6 @@ public final class StressWorkload implements HistoryWorkload {
               mount.process(),
               directories.get(number),
               directories.get((number + 1) % kind.mounts)));
-      report(PROGRESS, mounts.kill(number));
-    } else if (!hasLeases) {
-      teams.forEach(team -> team.expectEndOf(directories.get(number)));
-      if (MountPauses.untilExpired(mount.process(), 0, mount.volume(), endpoints)) {
-        log("the mount has expired");
-      }
       report(PROGRESS, mounts.kill(number));
     } else if (MountPauses.untilLapsed(mount.process(), mount.volume(), endpoints)) {
       log("the mount has lapsed, and must go on");

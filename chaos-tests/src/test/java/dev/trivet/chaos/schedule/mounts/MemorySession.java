@@ -23,7 +23,6 @@ import dev.trivet.proto.sessions.AcknowledgementResponse;
 import dev.trivet.proto.sessions.LocksRequest;
 import dev.trivet.proto.sharing.FollowChangesRequest;
 import dev.trivet.proto.sharing.MountUpdate;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.VolumeView;
 import io.grpc.MethodDescriptor;
@@ -295,7 +294,7 @@ final class MemorySession implements Cluster {
 
   @Override
   public int featureLevel() {
-    return protocol == Protocol.OLD ? FeatureLevel.LARGE_DATA : World.FEATURE_LEVEL;
+    return World.FEATURE_LEVEL;
   }
 
   @Override

@@ -4,7 +4,6 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Range;
-import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.cache.Inode;
@@ -14,7 +13,6 @@ import dev.trivet.files.journal.Journal;
 import dev.trivet.files.journal.JournalEntry;
 import dev.trivet.files.journal.Payload;
 import dev.trivet.files.journal.SyncCounts;
-import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
@@ -44,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * owned inodes too. No change of those is accepted until it is decided.
  */
 public final class Changes {
-  private static final int JOURNAL_FEATURE_LEVEL = 2;
   private static final int MAX_UNWAITED_XATTR_BYTES = 1024;
   private static final Duration QUOTA_RETRY = Duration.ofMillis(200);
 
@@ -104,18 +101,6 @@ public final class Changes {
   /** The cluster's feature level, or a lower one. */
   public int featureLevel() {
     return store.cluster().featureLevel();
-  }
-
-  /** Whether the cluster accepts inode numbers and times from the mount. */
-  public boolean isExtended() {
-    return isWriteBehind || featureLevel() >= JOURNAL_FEATURE_LEVEL;
-  }
-
-  /** Fails with EOPNOTSUPP below feature level 2. */
-  public void requireExtended() {
-    if (!isExtended()) {
-      throw new ErrnoException(Errno.EOPNOTSUPP);
-    }
   }
 
   /** The time for a change, in nanoseconds since the epoch. */
@@ -264,13 +249,12 @@ public final class Changes {
 
   public Operation accepted(Operation.Builder operation, long timeNanos) {
     operation.setIsDelegated(!ownership.ownsAll());
-    return (isExtended() ? operation.setTimeNanos(timeNanos).setIsAdmitted(true) : operation)
-        .build();
+    return operation.setTimeNanos(timeNanos).setIsAdmitted(true).build();
   }
 
   /** Completes an operation for {@link #propose}. */
   public Operation proposed(Operation.Builder operation) {
-    return (isExtended() ? operation.setTimeNanos(now()) : operation).build();
+    return operation.setTimeNanos(now()).build();
   }
 
   /** As the other, for one operation of a mount that is not alone. */

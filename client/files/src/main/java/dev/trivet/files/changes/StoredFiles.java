@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * its entries learn their results.
  */
 public final class StoredFiles implements CheckpointTarget {
-  private static final int REPLICATED_JOURNAL_LEVEL = 4;
 
   private final Cluster cluster;
   private final ChangeFollower follower;
@@ -123,9 +122,7 @@ public final class StoredFiles implements CheckpointTarget {
 
   @Override
   public boolean supportsJournals() {
-    return ownership.ownsAll()
-        ? cluster.featureLevel() >= REPLICATED_JOURNAL_LEVEL
-        : follower.status().getMayOwn();
+    return ownership.ownsAll() || follower.status().getMayOwn();
   }
 
   @Override

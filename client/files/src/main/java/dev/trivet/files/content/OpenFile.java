@@ -474,7 +474,7 @@ public final class OpenFile extends BufferedFile {
     Futures.join(flush());
     Attributes known = cache.run(() -> cache.inode(number()).attributes());
     // Reporting holes as data is always allowed.
-    if (!changes.isExtended() || Inode.isDense(known)) {
+    if (Inode.isDense(known)) {
       return wantsHole ? known.getSizeBytes() : offset;
     }
     changes.awaitCommit(sequence());

@@ -24,7 +24,6 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.CopyRange;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
-import dev.trivet.proto.files.Write;
 import dev.trivet.proto.log.VolumeRecord;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -46,8 +45,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class VolumeSpace {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeSpace.class);
-
-  private static final int RESERVING_FEATURE_LEVEL = 1;
 
   private final Cluster cluster;
   private final Ownership ownership;
@@ -132,8 +129,12 @@ public final class VolumeSpace {
   /** Returns false if the write exceeds the quota. */
   private static boolean tryOnCluster(OpenFile file, long offset, ByteBuffer data) {
     boolean isAppend = offset == OpenFile.APPEND;
-    Operation.Builder write = grow(file, isAppend ? 0 : offset + data.remaining());
-    write.getWriteBuilder().setAppend(isAppend);
+    Operation.Builder write = Operation.newBuilder();
+    write
+        .getWriteBuilder()
+        .setInode(file.inode().number())
+        .setMinimumSizeBytes(isAppend ? 0 : offset + data.remaining())
+        .setAppend(isAppend);
     try {
       file.decide(write, BufferedFile.copyOf(Math.max(0, offset), data.duplicate()), file);
       return true;
@@ -145,12 +146,6 @@ public final class VolumeSpace {
     }
   }
 
-  private static Operation.Builder grow(OpenFile file, long sizeBytes) {
-    return Operation.newBuilder()
-        .setWrite(
-            Write.newBuilder().setInode(file.inode().number()).setMinimumSizeBytes(sizeBytes));
-  }
-
   /** The most that writing a range can add to the volume's use. */
   private static long maxGrowth(OpenFile file, long offset, long length) {
     Attributes known = file.journaledAttributes();
@@ -159,24 +154,12 @@ public final class VolumeSpace {
         : length;
   }
 
-  /** Reserves a range of a file. Below feature level 1 the room is only checked. */
+  /** Reserves a range of a file. */
   public void allocate(OpenFile file, Allocate range) {
-    long offset = range.getOffset();
-    long length = range.getLength();
-    boolean canReserve = cluster.featureLevel() >= RESERVING_FEATURE_LEVEL;
-    Operation.Builder operation =
-        canReserve ? Operation.newBuilder().setAllocate(range) : grow(file, offset + length);
-    long growth = maxGrowth(file, offset, length);
-    admit(
-        growth,
-        growth,
-        fits -> file.decide(operation, null, file),
-        room -> {
-          if (!canReserve && maxGrowth(file, offset, length) > room) {
-            throw new ErrnoException(Errno.EDQUOT);
-          }
-          return file.decide(operation, null, file);
-        });
+    long growth = maxGrowth(file, range.getOffset(), range.getLength());
+    Change<OperationResult> change =
+        fits -> file.decide(Operation.newBuilder().setAllocate(range), null, file);
+    admit(growth, growth, change, room -> change.make(false));
   }
 
   /** Has the cluster copy a range into a file. The copy takes quota, but hardly any disk space. */

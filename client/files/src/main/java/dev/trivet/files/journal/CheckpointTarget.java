@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The cluster, as a journal needs it that may be replicated. */
 public interface CheckpointTarget extends JournalTarget {
-  /** Whether the cluster's feature level has replicated journals. Does not block. */
+  /** Whether this mount may use a replicated journal. Does not block. */
   boolean supportsJournals();
 
   /** As {@link #commit(List, long)}, with a checkpoint. */

@@ -25,7 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterLocks {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLocks.class);
-  private static final int QUEUE_LEVEL = 8;
 
   private final Changes changes;
   private final OpenFiles files;
@@ -45,13 +44,8 @@ final class ClusterLocks {
     return changes.ownership().keeps(inode) && !contains(inode);
   }
 
-  /** Whether the cluster serves waiting mounts in order. */
-  boolean hasQueue() {
-    return changes.featureLevel() >= QUEUE_LEVEL;
-  }
-
   void endWait(long inode) {
-    if (hasQueue() && !isLocal(inode)) {
+    if (!isLocal(inode)) {
       granted.endWait(inode);
     }
   }

@@ -75,7 +75,7 @@ public final class FileLocks {
   private final ChangeFollower follower;
   private final GrantedLocks granted;
   private final ClusterLocks cluster;
-  private final SharedMemoryGuard memory;
+  private final SharedMemoryGuard memory = new SharedMemoryGuard();
   private final List<Stripe> stripes = Stream.generate(Stripe::new).limit(STRIPES).toList();
 
   /** By inode; the lists are never changed. */
@@ -97,7 +97,6 @@ public final class FileLocks {
     this.follower = changes.store().follower();
     this.granted = new GrantedLocks(changes.store(), updates);
     this.cluster = new ClusterLocks(changes, files, granted);
-    this.memory = new SharedMemoryGuard(changes::featureLevel);
   }
 
   /** Sets the test of whether requests, and so a last close, may be waiting in the kernel. */
@@ -468,7 +467,7 @@ public final class FileLocks {
       long inode, List<ProcessLock> after, @Nullable ProcessLock wanted, boolean waits) {
     List<ProcessLock> before = locks(inode);
     LockUpdate.Builder update = update(inode, after).setWaits(waits);
-    if (waits && wanted != null && cluster.hasQueue()) {
+    if (waits && wanted != null) {
       update.setAwaited(memory.published(inode, wanted.range()));
     }
     boolean isNewFile = before.isEmpty() && !after.isEmpty();

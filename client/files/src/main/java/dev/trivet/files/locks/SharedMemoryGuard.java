@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,20 +27,11 @@ final class SharedMemoryGuard {
   private static final Logger LOG = LoggerFactory.getLogger(SharedMemoryGuard.class);
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
-  /** Below it, other mounts cannot tell a guard from an ordinary lock, and wait for it. */
-  private static final int MARKED_LOCKS_LEVEL = 7;
-
-  private final IntSupplier featureLevel;
-
   /** Some of the locked files, as is the next set. */
   private final Set<Long> guarded = ConcurrentHashMap.newKeySet();
 
   private final Set<Long> downgrading = ConcurrentHashMap.newKeySet();
   private volatile long nextLogNanos = System.nanoTime();
-
-  SharedMemoryGuard(IntSupplier featureLevel) {
-    this.featureLevel = featureLevel;
-  }
 
   /**
    * Whether a request makes an exclusive lock of one byte, or of the whole file, shared. Other
@@ -92,10 +82,7 @@ final class SharedMemoryGuard {
   /** A lock as the other mounts see it. */
   LockRange published(long inode, LockRange range) {
     return contains(inode)
-        ? range.toBuilder()
-            .setIsExclusive(true)
-            .setGuardsMemory(featureLevel.getAsInt() >= MARKED_LOCKS_LEVEL)
-            .build()
+        ? range.toBuilder().setIsExclusive(true).setGuardsMemory(true).build()
         : range;
   }
 

@@ -7,13 +7,15 @@ import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.MountUpdateResult;
 import java.util.List;
 
-/** Locks that the cluster stores with a command each, as a mount of an older version needs. */
+/**
+ * Locks that the cluster stores with a command each. It does so while the volume has a session that
+ * a mount of 0.4.0 or earlier opened before the upgrade.
+ */
 record StoredLocks(MountUpdater updates) implements LockKeeper {
   @Override
   public MountUpdateResult update(LockEpoch epoch, LockUpdate update) {
-    // Before its first epoch, the cluster may be too old for the field.
-    LockUpdate known = epoch.getIndex() == 0 ? update.toBuilder().clearIsHeld().build() : update;
-    return updates.request(MountUpdate.newBuilder().setLocks(known).setLockEpoch(epoch.getIndex()));
+    return updates.request(
+        MountUpdate.newBuilder().setLocks(update).setLockEpoch(epoch.getIndex()));
   }
 
   @Override

@@ -14,12 +14,10 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.xattr.Xattrs;
-import java.util.List;
 
 /** Creates inodes, inside {@link Changes#decide}. */
 record Creations(
     Namespace names, MetadataCache cache, Changes changes, OpenFiles files, InodeNumbers numbers) {
-  private static final int PRIVATE_INODES_LEVEL = 5;
 
   /**
    * @param fits as in {@link VolumeSpace.Change}
@@ -34,17 +32,13 @@ record Creations(
     } else {
       names.requireAbsent(parent, node.getName());
     }
-    if (!changes.isExtended()) {
-      return proposeAlone(node, parent);
-    }
     long number = numbers.take();
     return number == 0 ? propose(node, parent, isForWriting) : accept(node, parent, number);
   }
 
   private Decision accept(MakeNode node, Inode parent, long number) {
     long now = changes.now();
-    Attributes made =
-        InodeRules.newInode(node, parent.attributes(), number, now, changes.featureLevel());
+    Attributes made = InodeRules.newInode(node, parent.attributes(), number, now);
     long sequence =
         changes.record(Operation.newBuilder().setMakeNode(node.toBuilder().setInode(number)), now);
     if (node.getUnnamed()) {
@@ -72,21 +66,7 @@ record Creations(
         (isDirectory || isForWriting)
             && !changes.replacedNames().contains(parent.number(), node.getName());
     MakeNode.Builder make =
-        node.toBuilder()
-            .setDelegate(mayOwn && isWanted)
-            .setMayBePrivate(!mayOwn && changes.featureLevel() >= PRIVATE_INODES_LEVEL);
+        node.toBuilder().setDelegate(mayOwn && isWanted).setMayBePrivate(!mayOwn);
     return changes.propose(Operation.newBuilder().setMakeNode(make), parent);
-  }
-
-  /** Below feature level 2 only the cluster can choose the inode number. */
-  private Decision proposeAlone(MakeNode node, Inode parent) {
-    Decision decision =
-        changes.propose(
-            List.of(changes.proposed(Operation.newBuilder().setMakeNode(node))),
-            null,
-            (sequence, result) ->
-                names.added(parent, node.getName(), result.getAttributes(), sequence));
-    cache.changed(parent, decision.sequence());
-    return decision;
   }
 }

@@ -79,7 +79,6 @@ public final class ExtendedAttributes {
   public void set(SetXattr change) {
     Xattrs before = of(change.getInode());
     requireCondition(before, change);
-    changes.requireExtended();
     int growth = changed(before, change).sizeBytes() - before.sizeBytes();
     // Writing a file drops its capabilities, so they must not be committed before its content.
     OpenFile file = files.find(change.getInode());

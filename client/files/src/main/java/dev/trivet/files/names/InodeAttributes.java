@@ -151,7 +151,7 @@ public final class InodeAttributes {
     return file.flush().state() == Future.State.SUCCESS;
   }
 
-  /** So that a cluster below feature level 2 stores the same times as the cache. */
+  /** So that the cluster stores the same times as the cache. */
   private static SetAttributes withExplicitTimes(SetAttributes change, long now) {
     SetAttributes.Builder explicit = change.toBuilder().clearAccessTimeNow().clearModifyTimeNow();
     if (change.getAccessTimeNow()) {

@@ -94,9 +94,6 @@ public final class Namespace {
 
   private Decision create(MakeNode node, boolean isForWriting) {
     InodeRules.requireCreatable(node);
-    if (node.getUnnamed()) {
-      changes.requireExtended();
-    }
     int xattrBytes = Xattrs.of(node.getXattrsList()).sizeBytes();
     Decision decision =
         space.add(
@@ -199,9 +196,6 @@ public final class Namespace {
 
   /** As {@link dev.trivet.files.posix.FileSystem#rename(Rename, MakeNode)}. */
   public void rename(Rename rename, MakeNode whiteout) {
-    if (!changes.isExtended()) {
-      throw new ErrnoException(Errno.EINVAL);
-    }
     prepareRename(rename);
     space.add(
         FileLimits.INODE_BYTES,

@@ -117,9 +117,7 @@ final class RenameChange {
       }
     }
     if (whiteout != null) {
-      Attributes made =
-          InodeRules.newInode(
-              whiteout, from.attributes(), whiteout.getInode(), now, changes.featureLevel());
+      Attributes made = InodeRules.newInode(whiteout, from.attributes(), whiteout.getInode(), now);
       names.added(from, rename.getOldName(), made, sequence);
     }
     return Decision.ACCEPTED;

@@ -14,13 +14,11 @@ import dev.trivet.proto.api.SessionResponse;
 import dev.trivet.proto.sessions.MountSessionsGrpc;
 import dev.trivet.proto.sharing.SharedMountsGrpc;
 import java.util.Set;
-import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs the events of a mount's session, and passes on those that its data path depends on. */
-record SessionEvents(String volume, DataPath data, IntConsumer onFeatureLevel, Outage outage)
-    implements SessionListener {
+record SessionEvents(String volume, DataPath data, Outage outage) implements SessionListener {
   private static final Logger LOG = LoggerFactory.getLogger(SessionEvents.class);
 
   /** A shared mount makes these all the time, so only their failures show that it waits. */
@@ -31,14 +29,13 @@ record SessionEvents(String volume, DataPath data, IntConsumer onFeatureLevel, O
           MountSessionsGrpc.getAcknowledgeMethod().getFullMethodName(),
           MountSessionsGrpc.getRequestLocksMethod().getFullMethodName());
 
-  SessionEvents(String volume, DataPath data, IntConsumer onFeatureLevel) {
-    this(volume, data, onFeatureLevel, new Outage());
+  SessionEvents(String volume, DataPath data) {
+    this(volume, data, new Outage());
   }
 
   @Override
   public void renewed(SessionResponse response) {
     data.renewed(response.getLogIndex());
-    onFeatureLevel.accept(response.getFeatureLevel());
     if (outage.ended()) {
       LOG.info(getMarker("VolumeSession.renewed-again"), "volume {} is connected again", volume);
     }

@@ -23,7 +23,6 @@ import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,8 +38,8 @@ public final class VolumeSession extends ClientSession {
   public static final Duration MARGIN = Duration.ofSeconds(FileSystem.CACHE_SECONDS);
 
   /**
-   * How long a mount keeps its volume from competitors during a handover, after an outage, and on a
-   * cluster without leases. The system property is for tests.
+   * How long a mount keeps its volume from competitors during a handover and after an outage. The
+   * system property is for tests.
    */
   public static final Duration TIME_TO_LIVE =
       Duration.ofSeconds(Integer.getInteger("trivet.session-seconds", 15));
@@ -122,7 +121,7 @@ public final class VolumeSession extends ClientSession {
         channel, SessionGrant.open(channel, request.build(), wantsRetry, nanoTime), nanoTime);
   }
 
-  /** Starts the request for a session with a lease. An older cluster grants the TTL instead. */
+  /** Starts the request for a session with a lease. */
   public static OpenSessionRequest.Builder request(
       String volume, String holder, Duration timeToLive) {
     return SessionGrant.request(volume, holder, timeToLive)
@@ -146,10 +145,7 @@ public final class VolumeSession extends ClientSession {
       Channel channel, long sessionId, long lastMutation, LongSupplier nanoTime) {
     LeaseTerms terms = lease(TIME_TO_LIVE).setIsResumable(true).setResumption(lastMutation).build();
     VolumeSession session =
-        start(
-            channel,
-            SessionGrant.resume(channel, sessionId, terms, /* canDelegate= */ true, nanoTime),
-            nanoTime);
+        start(channel, SessionGrant.resume(channel, sessionId, terms, nanoTime), nanoTime);
     session.calls().continueAfter(lastMutation);
     return session;
   }
@@ -157,8 +153,7 @@ public final class VolumeSession extends ClientSession {
   private static VolumeSession start(Channel channel, SessionGrant grant, LongSupplier nanoTime) {
     SessionRecord record = grant.session();
     SessionClock clock = grant.newClock(nanoTime, MARGIN);
-    AtomicInteger level = new AtomicInteger();
-    SessionTransport transport = FramedTransport.over(channel, level::get, clock::isOver);
+    SessionTransport transport = FramedTransport.over(channel, clock::isOver);
     // A writer can end a read-only session at any time.
     DataPath data =
         new DataPath(
@@ -166,7 +161,7 @@ public final class VolumeSession extends ClientSession {
             transport,
             record.getSessionId(),
             () -> !record.getIsReadOnly() && clock.isCertain());
-    SessionEvents events = new SessionEvents(record.getVolume(), data, level::set);
+    SessionEvents events = new SessionEvents(record.getVolume(), data);
     // Retry timeouts use the programs' clock, which stops while the machine is suspended.
     SessionRetries retries =
         new SessionRetries(clock, SessionRetries.Mode.WAIT, events, System::nanoTime);

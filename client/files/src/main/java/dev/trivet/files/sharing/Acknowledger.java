@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-import dev.trivet.client.internal.session.FramedTransport;
 import dev.trivet.client.internal.session.RenewalAcknowledgements;
 import dev.trivet.files.changes.Orphans;
 import dev.trivet.files.changes.StoredFiles;
@@ -130,7 +129,7 @@ final class Acknowledger implements RenewalAcknowledgements {
   /** Returns whether more may be due. */
   private boolean sendDue(long applied) {
     long position = acknowledgeable(applied);
-    boolean usesRenewals = follower.isRelayed() && cluster.featureLevel() >= FramedTransport.LEVEL;
+    boolean usesRenewals = follower.isRelayed();
     if (usesRenewals) {
       passOn(position, leases.partlySeen(beforeDeclined(applied)));
     }

@@ -309,8 +309,7 @@ final class DelegationReturner {
 
   /** Writes back all files. Returns those that have failed, if they can stay as delegations. */
   private List<Long> flushOrKeep() {
-    boolean mayKeep =
-        changes.status().getIsDelegated() && changes.featureLevel() >= DelegationRules.STALLS_LEVEL;
+    boolean mayKeep = changes.status().getIsDelegated();
     List<Long> kept = new ArrayList<>();
     parts
         .files()

@@ -11,7 +11,6 @@ import dev.trivet.files.journal.Futures;
 import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.ReturnInodes;
 import dev.trivet.proto.sharing.MountUpdate;
-import dev.trivet.proto.sharing.ReturnState;
 import dev.trivet.proto.sharing.StallCause;
 import dev.trivet.proto.sharing.StallReport;
 import java.time.Duration;
@@ -138,10 +137,9 @@ final class UnfinishedReturns {
    * Repeats the returns that wait in a stalled journal, for the inodes that no entry there uses.
    */
   private void overtakeJournal(List<Long> appended, TrivetException stall) {
-    boolean mayOvertake = parts.changes().featureLevel() >= DelegationRules.STALLS_LEVEL;
     List<Long> stored = new ArrayList<>();
     for (long inode : appended) {
-      if (mayOvertake && parts.cache().isCommitted(inode)) {
+      if (parts.cache().isCommitted(inode)) {
         stored.add(inode);
       } else {
         failed(inode, stall);
@@ -210,14 +208,7 @@ final class UnfinishedReturns {
     }
     hasNewStall = false;
     reportedNanos = now;
-    if (parts.changes().featureLevel() >= DelegationRules.STALLS_LEVEL) {
-      parts.updates().send(MountUpdate.newBuilder().setStalls(reportOf(awaited)));
-    } else if (awaited.stream()
-        .anyMatch(inode -> causeOf(inode) != StallCause.STALL_CAUSE_UNSPECIFIED)) {
-      parts
-          .updates()
-          .send(MountUpdate.newBuilder().setReturnState(ReturnState.RETURN_STATE_STALLED));
-    }
+    parts.updates().send(MountUpdate.newBuilder().setStalls(reportOf(awaited)));
   }
 
   /** An inode that does not fit is recalled again when it is needed, and then comes first. */

@@ -73,7 +73,7 @@ final class DataPathTest {
   }
 
   @Test
-  void anOlderClusterAndAnUncertainSessionUseBarriers() {
+  void aSessionWithoutAnIndexAndAnUncertainOneUseBarriers() {
     data.renewed(0);
     read(2);
     data.renewed(10);

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Takes, lists and deletes snapshots of volumes, and rolls volumes back. Needs feature level 2. All
- * methods block, are thread-safe, and throw {@link TrivetException}.
+ * Takes, lists and deletes snapshots of volumes, and rolls volumes back. All methods block, are
+ * thread-safe, and throw {@link TrivetException}.
  */
 public final class VolumeSnapshots {
   private static final Duration POLL = Duration.ofMillis(100);

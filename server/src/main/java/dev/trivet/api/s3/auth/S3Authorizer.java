@@ -15,7 +15,6 @@ import dev.trivet.proto.blobs.ObjectName;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.BucketAccess;
-import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.objects.ObjectQueries;
 import dev.trivet.state.objects.TagDigests;
 import dev.trivet.store.Rows;
@@ -93,9 +92,7 @@ public final class S3Authorizer {
       throw denied(identity, request);
     }
     Requester allowed =
-        tagged != null && FeatureLevel.in(rows) >= FeatureLevel.BOUNDED_COMMANDS
-            ? requester.dependingOn(TagDigests.of(rows, tagged))
-            : requester;
+        tagged != null ? requester.dependingOn(TagDigests.of(rows, tagged)) : requester;
     // Also if the user's own rights suffice: they may be gone when the command is applied.
     return decision == Decision.ALLOW
         ? allowed.allowedByPolicy(bucket, action == S3Action.BYPASS_GOVERNANCE_RETENTION)

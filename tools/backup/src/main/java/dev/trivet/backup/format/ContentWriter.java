@@ -8,12 +8,6 @@ public interface ContentWriter extends AutoCloseable {
   /** The cleaner leaves smaller files and blobs where they are. */
   int MIN_FRAGMENT_BYTES = 1 << 10;
 
-  /** False for a repository of format 1. */
-  boolean splitsIndex();
-
-  /** False before format 3, and then cuts have no effect. */
-  boolean sharesFragments();
-
   /** False also if it lacks its mirror, or was found damaged. */
   boolean has(MetadataFile file);
 

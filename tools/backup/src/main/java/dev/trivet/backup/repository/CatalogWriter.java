@@ -16,10 +16,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stores content in the repository's format: in format 2 compressed, and small extents in packs; in
- * format 3 also as {@link Fragments}.
- */
+/** Stores content compressed: small extents in packs, and what has cuts as {@link Fragments}. */
 final class CatalogWriter implements ContentWriter {
   private static final int SMALL_EXTENT_BYTES = 1 << 20;
   private static final int MAX_WARNINGS = 10;
@@ -27,7 +24,6 @@ final class CatalogWriter implements ContentWriter {
   private final Repository repository;
   private final RepositoryLock lock;
   private final Catalog catalog;
-  private final boolean hasFormat2;
   private final boolean compresses;
   private final AtomicLong unpackedBytes = new AtomicLong();
 
@@ -52,8 +48,7 @@ final class CatalogWriter implements ContentWriter {
   CatalogWriter(Repository repository, RepositoryLock lock) {
     this.repository = repository;
     this.lock = lock;
-    this.hasFormat2 = repository.hasFormat2();
-    this.compresses = hasFormat2 && canCompress(repository.progress());
+    this.compresses = canCompress(repository.progress());
     this.catalog = Catalog.load(repository);
   }
 
@@ -70,16 +65,6 @@ final class CatalogWriter implements ContentWriter {
   /** Whether this is the only piece of a small extent. */
   static boolean belongsInPack(StoredFile file) {
     return file.name().endsWith(".0") && file.sizeBytes() < SMALL_EXTENT_BYTES;
-  }
-
-  @Override
-  public boolean splitsIndex() {
-    return hasFormat2;
-  }
-
-  @Override
-  public boolean sharesFragments() {
-    return repository.hasFormat3();
   }
 
   @Override
@@ -119,7 +104,7 @@ final class CatalogWriter implements ContentWriter {
   public void write(ExtentSize extent, int piece, byte[] payload) {
     StoredFile file = StoredFile.piece(extent, piece);
     byte[] frame = seal(file.name(), payload);
-    if (hasFormat2 && belongsInPack(file)) {
+    if (belongsInPack(file)) {
       writePack(add(new PackFile.Frame(extent.getId(), UnsafeByteOperations.unsafeWrap(frame))));
     } else {
       writeFile(file.name(), frame);
@@ -167,7 +152,7 @@ final class CatalogWriter implements ContentWriter {
 
   /** Returns false if the payload is to be stored whole. */
   private boolean writeInFragments(StoredFile file, byte[] payload, int[] cuts) {
-    if (!sharesFragments() || cuts.length == 0 || payload.length > StoredFile.PIECE_BYTES) {
+    if (cuts.length == 0 || payload.length > StoredFile.PIECE_BYTES) {
       return false;
     }
     try {

@@ -39,10 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class Repository {
   static final String BACKUPS = "backups";
 
-  // Below these feature levels, a cluster can go back to a version that rejects the format.
-  private static final int FORMAT_2_LEVEL = 7;
-  private static final int FORMAT_3_LEVEL = 8;
-
   private static final String ID = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
 
   /**
@@ -106,16 +102,6 @@ public final class Repository {
 
   /** Opens a repository, and creates it first if there is none. */
   public static Repository openOrCreate(Storage storage, Options options) {
-    return openOrCreate(storage, options, Envelope.FORMAT_2);
-  }
-
-  /** The same, but a new repository gets the format that a cluster's feature level allows. */
-  public static Repository openOrCreateFor(Storage storage, Options options, int featureLevel) {
-    return openOrCreate(
-        storage, options, featureLevel >= FORMAT_3_LEVEL ? Envelope.FORMAT_3 : Envelope.FORMAT_2);
-  }
-
-  private static Repository openOrCreate(Storage storage, Options options, byte format) {
     if (!ConfigFile.isOfRepository(storage)) {
       String passphrase = options.passphrase();
       RepositoryConfig config =
@@ -126,7 +112,8 @@ public final class Repository {
       try (var _ = RepositoryLock.exclusive(storage, options.lockWait(), options.progress())) {
         if (!ConfigFile.isOfRepository(storage)) {
           storage.put(
-              ConfigFile.NAME, Envelope.PLAIN.seal(format, ConfigFile.NAME, config.toByteArray()));
+              ConfigFile.NAME,
+              Envelope.PLAIN.seal(Envelope.FORMAT_3, ConfigFile.NAME, config.toByteArray()));
           storage.sync();
         }
       }
@@ -134,42 +121,22 @@ public final class Repository {
     return open(storage, options);
   }
 
-  /** Raises a repository of format 1 to format 2. Only the file "config" changes. */
-  public void upgrade() {
-    upgradeTo(Envelope.FORMAT_2, "0.3");
-  }
-
-  /** Raises the repository to the newest format that a cluster's feature level allows. */
-  public void upgradeFor(int featureLevel) {
-    if (featureLevel >= FORMAT_3_LEVEL) {
-      upgradeTo(Envelope.FORMAT_3, "0.4");
-    } else if (featureLevel >= FORMAT_2_LEVEL) {
-      upgrade();
-    }
-  }
-
-  private void upgradeTo(byte newer, String lastRejectingVersion) {
-    if (format() >= newer) {
+  /** Only the file "config" changes. Earlier backups stay, and new ones share their files. */
+  private void raiseFormat() {
+    if (format() >= Envelope.FORMAT_3) {
       return;
     }
     String name = ConfigFile.NAME;
-    byte[] raised = Envelope.PLAIN.seal(newer, name, Envelope.PLAIN.open(name, config));
+    byte[] raised = Envelope.PLAIN.seal(Envelope.FORMAT_3, name, Envelope.PLAIN.open(name, config));
     storage.put(name, raised);
     storage.sync(name);
     config = raised;
-    progress()
-        .note(
-            "the repository now has format %d, which versions up to %s cannot open"
-                .formatted(newer, lastRejectingVersion));
+    progress().note("the repository now has format 3, which versions up to 0.4 cannot open");
   }
 
   /** Or a later one. */
   boolean hasFormat2() {
     return format() >= Envelope.FORMAT_2;
-  }
-
-  boolean hasFormat3() {
-    return format() >= Envelope.FORMAT_3;
   }
 
   private byte format() {
@@ -198,8 +165,12 @@ public final class Repository {
     return new CatalogReader(this, Catalog.load(this));
   }
 
-  /** Lists the repository's content for a backup. The caller closes the result. */
+  /**
+   * Raises the repository to the newest format, and lists its content for a backup. The caller
+   * closes the result.
+   */
   public ContentWriter writer(RepositoryLock lock) {
+    raiseFormat();
     return new CatalogWriter(this, lock);
   }
 

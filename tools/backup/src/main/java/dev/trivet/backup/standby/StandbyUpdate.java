@@ -38,7 +38,6 @@ import java.util.Set;
  */
 public final class StandbyUpdate {
   private static final int IDS_PER_CALL = 1024;
-  private static final int LOG_INDEX_LEVEL = 9;
   private static final Set<Phase> BUSY =
       Set.of(Phase.DISCARDING, Phase.COMPARING, Phase.MERGING, Phase.RELEASING);
 
@@ -94,9 +93,8 @@ public final class StandbyUpdate {
   private StandbyStatus begin() {
     FollowedBackup.Builder wanted =
         FollowedBackup.newBuilder().setId(backup.getId()).setHead(index.head()).setEnd(index.end());
-    if (BackupCalls.retrying(client.cluster()::status).getFeatureLevel() >= LOG_INDEX_LEVEL) {
-      wanted.setLogIndex(backup.getLogIndex());
-    }
+    wanted.setLogIndex(backup.getLogIndex());
+    var _ = BackupCalls.retrying(client.cluster()::requireSupported);
     while (true) {
       StandbyStatus status = standby.send(StandbyStep.newBuilder().setBegin(wanted)).getStatus();
       if (!BUSY.contains(status.getPhase())) {

@@ -150,7 +150,7 @@ public final class BackupCalls {
 
   /**
    * One attempt to read small ranges together. It returns the bytes of the first ones, and none if
-   * the node fails or is of an older version. The caller reads the rest with {@link #readExtent}.
+   * the node fails. The caller reads the rest with {@link #readExtent}.
    */
   public List<ByteString> readExtents(List<ReadExtentRequest> ranges) {
     try {

@@ -2,7 +2,6 @@ package dev.trivet.backup.transfer;
 
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.backup.BackupRecord;
@@ -15,7 +14,6 @@ import java.util.List;
 
 /** Tells a cluster how often to expect backups, and how their verification ended. */
 public final class ScheduleReport {
-  private static final int FEATURE_LEVEL = 7;
 
   private final BackupCalls calls;
   private final ClusterStatusResponse status;
@@ -23,11 +21,7 @@ public final class ScheduleReport {
   /** Reads the cluster's status once. */
   public ScheduleReport(TrivetClient client) {
     this.calls = new BackupCalls(client);
-    this.status = client.cluster().status();
-  }
-
-  public boolean isSupported() {
-    return status.getFeatureLevel() >= FEATURE_LEVEL;
+    this.status = client.cluster().requireSupported();
   }
 
   /** The last verification if it was of this repository, and otherwise an empty message. */
@@ -44,12 +38,7 @@ public final class ScheduleReport {
     return Duration.ofMillis(Math.max(0, reportedMillis - verification.getEndedMillis()));
   }
 
-  /** Throws UPGRADE_NOT_FINALIZED unless it is supported. */
   public void expect(BackupSchedule schedule) {
-    if (!isSupported()) {
-      throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-          "a schedule of backups needs feature level " + FEATURE_LEVEL);
-    }
     calls.updateRun(RunUpdate.newBuilder().setSchedule(schedule).build());
   }
 
@@ -60,9 +49,6 @@ public final class ScheduleReport {
    * @param error empty if all backups are intact
    */
   public void verified(Storage storage, String error) {
-    if (!isSupported()) {
-      return;
-    }
     List<BackupRecord> history = calls.history();
     if (history.stream()
         .noneMatch(

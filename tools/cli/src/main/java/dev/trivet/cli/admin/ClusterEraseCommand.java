@@ -30,7 +30,6 @@ import picocli.CommandLine.Option;
       "Example: trivet cluster erase-deleted"
     })
 final class ClusterEraseCommand implements Callable<Integer> {
-  private static final int FEATURE_LEVEL = 8;
   private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofSeconds(1);
 
@@ -78,12 +77,7 @@ final class ClusterEraseCommand implements Callable<Integer> {
   }
 
   private ErasureStatus erase(TrivetClient client) throws InterruptedException {
-    int level = client.cluster().status().getFeatureLevel();
-    if (level < FEATURE_LEVEL) {
-      throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-          "erasing needs feature level %d, the cluster is at level %d"
-              .formatted(FEATURE_LEVEL, level));
-    }
+    var _ = client.cluster().requireSupported();
     StartErasureRequest start =
         StartErasureRequest.newBuilder().setWithOverwritten(withOverwritten).build();
     ErasureStatus status = BackupCalls.retrying(() -> stub(client).startErasure(start));

@@ -45,6 +45,7 @@ final class ClusterSetCommand implements Callable<Integer> {
   public Integer call() {
     ClusterSettings change = name.isEmpty() ? null : change();
     try (TrivetClient client = connection.connect()) {
+      boolean hasLayout = client.cluster().requireSupported().hasLayout();
       ClusterSettings all =
           change == null ? client.settings().get() : client.settings().change(change);
       List<String> lines = new ArrayList<>();
@@ -52,12 +53,7 @@ final class ClusterSetCommand implements Callable<Integer> {
       lines.add("trash-retention " + duration(all.getTrashRetentionMillis()));
       boolean isAboutMoves =
           change != null && (change.hasHealAfterMillis() || change.hasMoveBytesPerSecond());
-      if (isAboutMoves && !all.hasHealAfterMillis()) {
-        // An older node ignores the fields that it does not know.
-        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-            "the cluster does not have the setting " + name + " yet");
-      }
-      if (isAboutMoves || (all.hasHealAfterMillis() && client.cluster().status().hasLayout())) {
+      if (isAboutMoves || hasLayout) {
         long rate = all.getMoveBytesPerSecond();
         lines.add("heal-after " + duration(all.getHealAfterMillis()));
         lines.add(

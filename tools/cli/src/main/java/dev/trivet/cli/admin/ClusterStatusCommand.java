@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -64,33 +63,11 @@ final class ClusterStatusCommand implements Callable<Integer> {
     }
     try (TrivetClient client = connection.connect()) {
       if (waitSeconds == 0) {
-        print(fromNewerMember(client.cluster().status()));
+        print(client.cluster().status());
       } else {
         awaitWhole(client);
       }
       return 0;
-    }
-  }
-
-  /**
-   * During an upgrade, an old node drops the duties of the new ones. One of those is asked instead,
-   * if it is among the endpoints.
-   */
-  private ClusterStatusResponse fromNewerMember(ClusterStatusResponse status) {
-    Optional<String> endpoint =
-        status.getMembersList().stream()
-            .filter(DutyTable::isHidden)
-            .map(MemberStatus::getClientAddress)
-            .filter(connection.endpoints()::contains)
-            .findFirst();
-    if (endpoint.isEmpty()) {
-      return status;
-    }
-    try (TrivetClient newer = connection.connect(endpoint.get())) {
-      return newer.cluster().status();
-    } catch (TrivetException _) {
-      // The first response is still valid.
-      return status;
     }
   }
 

@@ -11,8 +11,6 @@ import java.util.function.Predicate;
 
 /** The members' background duties, for people. */
 final class DutyTable {
-  /** Members report their duties if they support this feature level. */
-  private static final int FIRST_LEVEL = 8;
 
   private DutyTable() {}
 
@@ -40,28 +38,16 @@ final class DutyTable {
     }
     for (MemberStatus member : status.getMembersList()) {
       if (member.getDutiesCount() == 0 && !member.getName().isEmpty()) {
-        output.line(
-            "duties of " + member.getName() + ": unknown, because " + whyUnknown(status, member));
+        output.line("duties of " + member.getName() + ": unknown, because " + whyUnknown(member));
       }
     }
   }
 
-  private static String whyUnknown(ClusterStatusResponse status, MemberStatus member) {
+  private static String whyUnknown(MemberStatus member) {
     if (member.getRole().equals("WAITING")) {
       return "it is not a member yet";
     }
-    if (!member.getIsReachable()) {
-      return "it is unreachable";
-    }
-    return member.getMaxFeatureLevel() < FIRST_LEVEL
-        ? "it runs a version before 0.5"
-        : "%s responded, which runs a version before 0.5; use --endpoints %s"
-            .formatted(status.getAnsweringMember(), member.getClientAddress());
-  }
-
-  /** Whether a member has duties to report, which the responding node is too old to pass on. */
-  static boolean isHidden(MemberStatus member) {
-    return member.getMaxFeatureLevel() >= FIRST_LEVEL && member.getDutiesCount() == 0;
+    return member.getIsReachable() ? "it has reported none" : "it is unreachable";
   }
 
   private static boolean hasProblem(DutyStatus duty) {

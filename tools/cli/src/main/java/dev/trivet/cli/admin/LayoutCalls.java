@@ -34,10 +34,6 @@ final class LayoutCalls {
       try {
         return call.get();
       } catch (TrivetException e) {
-        if (e.code() == ErrorCode.UNIMPLEMENTED) {
-          throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-              "the node is too old to spread data over members", e);
-        }
         if (deadline.isExpired()
             || !(e.code().isTransient() || e.code() == ErrorCode.NO_NEWCOMER)) {
           throw e;

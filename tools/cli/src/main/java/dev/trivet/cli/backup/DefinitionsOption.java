@@ -7,12 +7,10 @@ import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.restore.SwarmDefinitions;
 import dev.trivet.installer.restore.SwarmSecrets;
 import dev.trivet.proto.definitions.Definitions;
-import dev.trivet.proto.webhooks.ExportedWebhook;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -50,7 +48,8 @@ final class DefinitionsOption implements CommandScoped {
   /** Variables and URLs often have passwords, so only an encrypted repository gets them. */
   Definitions read(TrivetClient client, List<String> endpoints, Repository repository) {
     Progress progress = repository.progress();
-    Definitions.Builder definitions = Definitions.newBuilder().addAllWebhooks(webhooks(client));
+    Definitions.Builder definitions =
+        Definitions.newBuilder().addAllWebhooks(BackupCalls.retrying(client.webhooks()::export));
     address().ifPresent(url -> addSwarm(definitions, url, endpoints, progress));
     if (!repository.isEncrypted()) {
       if (definitions.getWebhooksCount() + definitions.getSwarm().getServicesCount() > 0) {
@@ -84,17 +83,6 @@ final class DefinitionsOption implements CommandScoped {
   static String describeLacking(Set<String> secrets) {
     return "the backup lacks these swarm secrets, so keep them elsewhere: "
         + String.join(", ", secrets);
-  }
-
-  private static List<ExportedWebhook> webhooks(TrivetClient client) {
-    try {
-      return BackupCalls.retrying(client.webhooks()::export);
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.UNIMPLEMENTED) {
-        throw e;
-      }
-      return List.of();
-    }
   }
 
   /** The data is saved also when the swarm has no leader. */

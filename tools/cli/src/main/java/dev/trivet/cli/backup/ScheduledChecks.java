@@ -41,10 +41,8 @@ final class ScheduledChecks {
 
   void announce(Storage storage) {
     try (TrivetClient client = connection.connect()) {
-      ScheduleReport report = new ScheduleReport(client);
-      if (report.isSupported()) {
-        report.expect(schedule.toBuilder().setLocation(storage.location()).build());
-      }
+      new ScheduleReport(client)
+          .expect(schedule.toBuilder().setLocation(storage.location()).build());
       ScheduleReport announced = new ScheduleReport(client);
       BackupVerification stored = announced.lastVerification(storage);
       if (stored.getEndedMillis() != 0) {

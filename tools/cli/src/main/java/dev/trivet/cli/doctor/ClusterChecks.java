@@ -21,7 +21,7 @@ final class ClusterChecks {
   /** Only what needs attention is reported. */
   static List<Check> of(ClusterStatusResponse status, TrivetClient client) {
     List<Check> checks = new ArrayList<>(ofStatus(status));
-    if (status.getFeatureLevel() == 0 || status.getLeader().isEmpty()) {
+    if (status.getLeader().isEmpty()) {
       return checks;
     }
     try {

@@ -27,18 +27,14 @@ final class OpenVolumes implements Closeable {
     void run(OpenVolumes volumes) throws IOException;
   }
 
-  /** From this feature level on, a volume can be read while it is mounted. */
-  private static final int SNAPSHOT_LEVEL = 2;
-
   private final TrivetClient client;
-  private final boolean hasSnapshots;
   private final Map<String, FileSystem> byName = new HashMap<>();
   private final Closer closer = Closer.create();
 
   private OpenVolumes(TrivetClient client) {
     this.client = client;
     // Unlike a file system's calls, this fails within --timeout if the endpoints are wrong.
-    this.hasSnapshots = client.cluster().status().getFeatureLevel() >= SNAPSHOT_LEVEL;
+    var _ = client.cluster().requireSupported();
   }
 
   /** Runs a command's work, and gives the errors of volumes their codes. */
@@ -75,7 +71,7 @@ final class OpenVolumes implements Closeable {
 
   /** A path in a snapshot. For a volume that is a temporary one, which no mount notices. */
   Path forReading(FileAddress address) throws IOException {
-    boolean isLive = hasSnapshots && !address.volume().contains("@");
+    boolean isLive = !address.volume().contains("@");
     return FileNames.resolve(open(address.volume() + (isLive ? "@now" : "")), address.path());
   }
 

@@ -40,8 +40,6 @@ import picocli.CommandLine.Parameters;
       "Example: trivet bucket import https://minio.example.com:9000 photos logs"
     })
 final class BucketImportCommand implements Callable<Integer> {
-  private static final int FEATURE_LEVEL = 7;
-  private static final int EXPIRY_MARKERS_LEVEL = 8;
   private static final int MAX_PARALLEL = 32;
   private static final int MIN_PAGE_SIZE = 10;
   private static final int MAX_PAGE_SIZE = 1_000;
@@ -135,14 +133,7 @@ final class BucketImportCommand implements Callable<Integer> {
             new S3Source(
                 endpoint(), authorities, new Retries(Retries.Limits.DEFAULT, output::hint));
         TrivetClient client = connection.connect()) {
-      int level = client.cluster().status().getFeatureLevel();
-      if (level < FEATURE_LEVEL) {
-        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-            "an import needs feature level "
-                + FEATURE_LEVEL
-                + ", the cluster is at level "
-                + level);
-      }
+      var _ = client.cluster().requireSupported();
       List<String> all = named.isEmpty() ? source.buckets() : named;
       if (all.isEmpty()) {
         throw ErrorCode.SOURCE_UNUSABLE.exception(
@@ -157,8 +148,7 @@ final class BucketImportCommand implements Callable<Integer> {
               isQuick,
               ignoresEtags,
               isDryRun,
-              allowsPublic,
-              level >= EXPIRY_MARKERS_LEVEL);
+              allowsPublic);
       long failed = 0;
       for (String bucket : all) {
         ImportSummary done = importBucket(source, bucket, client.blobs(), options);

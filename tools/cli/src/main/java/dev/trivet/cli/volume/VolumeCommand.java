@@ -230,10 +230,8 @@ public final class VolumeCommand {
       change.setOwner(owner);
     }
     try (TrivetClient client = connection.connect()) {
+      var _ = client.cluster().requireSupported();
       VolumeRecord volume = client.volumes().update(change.build());
-      if (hasSpares != null && hasSpares != volume.getSpares()) {
-        throw ErrorCode.NOT_PERMITTED.exception("spares need version 0.5 on every node");
-      }
       VolumeOutput.print(volume, output);
       if (sharing != null && !volume.getShared()) {
         output.hint("The volume is not shared, so its mode has no effect until you add --shared.");

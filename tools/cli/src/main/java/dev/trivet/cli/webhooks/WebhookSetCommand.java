@@ -140,11 +140,8 @@ final class WebhookSetCommand implements Callable<Integer> {
       request.getTargetBuilder().setToken(tokenFile == null ? "" : read("token", tokenFile));
     }
     try (TrivetClient client = connection.connect()) {
+      var _ = client.cluster().requireSupported();
       Webhook webhook = client.webhooks().set(request.build());
-      if (caFile != null && !webhook.getSettings().hasCaCertificates()) {
-        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-            "the webhook was set without its CA, which needs a node of version 0.5.0 or later");
-      }
       output.show(
           () -> webhook,
           () -> List.of(webhook.getName()),

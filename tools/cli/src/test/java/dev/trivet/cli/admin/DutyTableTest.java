@@ -15,51 +15,42 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A cluster in an upgrade: n1 is old, n2 is new, and n3 is down. */
+/** A cluster in which n1 is starting, n2 has problems, and n3 is down. */
 final class DutyTableTest {
   private static final String STALLED = "cleaner n2 stalled, OVERDUE 10 min ago 0 -";
   private static final String FAILING = "layout n2 failing none yet 4 NO_LEADER";
-
-  private final SmallNode older = SmallNode.with(new Member("n1"));
-  private final SmallNode newer = SmallNode.with(new Member("n2"));
+  private final SmallNode node = SmallNode.with(new Member());
 
   DutyTableTest() throws IOException {}
 
-  private final class Member extends AdminGrpc.AdminImplBase {
-    private final String name;
-
-    Member(String name) {
-      this.name = name;
-    }
+  private static final class Member extends AdminGrpc.AdminImplBase {
 
     @Override
     public void status(ClusterStatusRequest request, StreamObserver<ClusterStatusResponse> caller) {
       ClusterStatusResponse.Builder status =
-          ClusterStatusResponse.newBuilder().setAnsweringMember(name);
-      status.addMembersBuilder().setName("n1").setIsReachable(true).setMaxFeatureLevel(7);
+          ClusterStatusResponse.newBuilder().setAnsweringMember("n2");
+      status.addMembersBuilder().setName("n1").setIsReachable(true);
       MemberStatus.Builder second = status.addMembersBuilder().setName("n2").setIsReachable(true);
-      second.setMaxFeatureLevel(8).setClientAddress(newer.endpoint());
-      if (name.equals("n2")) {
-        second
-            .addDutiesBuilder()
-            .setName("cleaner")
-            .setState(DutyStatus.State.STALLED)
-            .setIsOverdue(true)
-            .setLastSuccessMillis(1)
-            .setLastSuccessAgeMillis(600_000);
-        second
-            .addDutiesBuilder()
-            .setName("layout")
-            .setState(DutyStatus.State.FAILING)
-            .setConsecutiveFailures(4)
-            .setLastError("NO_LEADER");
-        second
-            .addDutiesBuilder()
-            .setName("monitor")
-            .setState(DutyStatus.State.IDLE)
-            .setLastSuccessMillis(1)
-            .setLastSuccessAgeMillis(1500);
-      }
+
+      second
+          .addDutiesBuilder()
+          .setName("cleaner")
+          .setState(DutyStatus.State.STALLED)
+          .setIsOverdue(true)
+          .setLastSuccessMillis(1)
+          .setLastSuccessAgeMillis(600_000);
+      second
+          .addDutiesBuilder()
+          .setName("layout")
+          .setState(DutyStatus.State.FAILING)
+          .setConsecutiveFailures(4)
+          .setLastError("NO_LEADER");
+      second
+          .addDutiesBuilder()
+          .setName("monitor")
+          .setState(DutyStatus.State.IDLE)
+          .setLastSuccessMillis(1)
+          .setLastSuccessAgeMillis(1500);
       status.addMembersBuilder().setName("n3");
       caller.onNext(status.build());
       caller.onCompleted();
@@ -68,13 +59,12 @@ final class DutyTableTest {
 
   @AfterEach
   void close() {
-    older.close();
-    newer.close();
+    node.close();
   }
 
   @Test
   void byDefaultOnlyDutiesWithAProblemAreListed() {
-    assertThat(status(newer.endpoint()))
+    assertThat(status(node.endpoint()))
         .contains(
             "duties: 3 on 1 of 3 members, 2 failing or stalled (--duties lists all)",
             STALLED,
@@ -84,23 +74,13 @@ final class DutyTableTest {
 
   @Test
   void theFullListSaysWhyAMemberIsMissing() {
-    assertThat(status(newer.endpoint() + " --duties"))
+    assertThat(status(node.endpoint() + " --duties"))
         .contains(
             STALLED,
             FAILING,
             "monitor n2 idle 1 s ago 0 -",
-            "duties of n1: unknown, because it runs a version before 0.5",
+            "duties of n1: unknown, because it has reported none",
             "duties of n3: unknown, because it is unreachable");
-  }
-
-  @Test
-  void anOldNodeIsPassedOverOnlyForAnotherOfTheEndpoints() {
-    assertThat(status(older.endpoint() + "," + newer.endpoint() + " -o json").toString())
-        .contains("STALLED", "NO_LEADER");
-    assertThat(status(older.endpoint() + " --duties"))
-        .contains(
-            "duties of n2: unknown, because n1 responded, which runs a version before 0.5; use --endpoints "
-                + newer.endpoint());
   }
 
   private static List<String> status(String arguments) {

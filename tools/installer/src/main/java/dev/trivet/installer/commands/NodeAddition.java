@@ -1,5 +1,6 @@
 package dev.trivet.installer.commands;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.errors.ErrorCode;
@@ -37,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  * copy of the first node's, with the operator's settings.
  */
 public final class NodeAddition {
-  /** The feature level that has layouts. */
-  private static final int REQUIRED_LEVEL = 6;
-
   private final SwarmSession session;
 
   public NodeAddition(SwarmSession session) {
@@ -90,11 +88,7 @@ public final class NodeAddition {
    * @throws TrivetException CHECK_FAILED if the server cannot get a node
    */
   static int numberFor(Server server, Deployment deployment, ClusterStatusResponse status) {
-    if (status.getFeatureLevel() < REQUIRED_LEVEL) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "adding a node needs feature level %d, but the cluster has %d; run 'trivet swarm upgrade'"
-              .formatted(REQUIRED_LEVEL, status.getFeatureLevel()));
-    }
+    ServedLevel.require(status.getFeatureLevel());
     SwarmNode node = server.node();
     if (node != null && !node.isUsable()) {
       throw ErrorCode.CHECK_FAILED.exception(

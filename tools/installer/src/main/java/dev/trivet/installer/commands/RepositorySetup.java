@@ -1,6 +1,7 @@
 package dev.trivet.installer.commands;
 
 import dev.trivet.client.Access;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
@@ -22,7 +23,6 @@ import java.util.TreeMap;
 
 /** {@code trivet swarm backup} and {@code trivet swarm standby}: a service, and its user. */
 public final class RepositorySetup {
-  private static final int FEATURE_LEVEL = 7;
   private static final String ROOT = "root";
 
   private final SwarmSession session;
@@ -45,10 +45,7 @@ public final class RepositorySetup {
     try (ClusterConnection cluster = connect()) {
       new Nodes(session, cluster).awaitLogin();
       ClusterStatusResponse before = cluster.status();
-      if (before.getFeatureLevel() < FEATURE_LEVEL) {
-        throw ErrorCode.UPGRADE_NOT_FINALIZED.exception(
-            "this needs feature level " + FEATURE_LEVEL + "; run 'trivet swarm upgrade'");
-      }
+      ServedLevel.require(before.getFeatureLevel());
       List<String> arguments = new ArrayList<>(command);
       Map<String, String> secrets = new TreeMap<>(files);
       if (cluster.logIn()) {

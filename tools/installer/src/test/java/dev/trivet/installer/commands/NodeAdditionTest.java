@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 final class NodeAdditionTest {
   private static final ClusterStatusResponse STATUS =
-      ClusterStatusResponse.newBuilder().setFeatureLevel(6).build();
+      ClusterStatusResponse.newBuilder().setFeatureLevel(9).build();
 
   private final Map<Integer, Service> services = new TreeMap<>();
   private final List<SwarmNode> servers = new ArrayList<>();
@@ -96,8 +96,8 @@ final class NodeAdditionTest {
     assertThatThrownBy(
             () ->
                 NodeAddition.numberFor(
-                    second, deployment, STATUS.toBuilder().setFeatureLevel(2).build()))
-        .hasMessageContaining("needs feature level 6");
+                    second, deployment, STATUS.toBuilder().setFeatureLevel(8).build()))
+        .hasMessageContaining("needs level 9");
   }
 
   private Server join(String address, Map<String, String> labels) {

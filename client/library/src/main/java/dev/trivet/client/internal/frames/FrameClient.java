@@ -107,9 +107,8 @@ public final class FrameClient implements AutoCloseable {
    * Connects and authenticates.
    *
    * @param endpoint "host:port"
-   * @throws TrivetException UNIMPLEMENTED for an older node or an HTTP proxy, which is remembered
-   *     for 30 seconds; UNREACHABLE, DEADLINE_EXCEEDED, TOO_MANY_REQUESTS, or an authentication
-   *     error
+   * @throws TrivetException UNIMPLEMENTED for an HTTP proxy, which is remembered for 30 seconds;
+   *     UNREACHABLE, DEADLINE_EXCEEDED, TOO_MANY_REQUESTS, or an authentication error
    */
   public FrameConnection connect(String endpoint, Duration timeout) {
     return connect(endpoint, timeout, FrameConnection.OUTPUT_BYTES);

@@ -66,7 +66,7 @@ final class HolderRoutes {
       incarnations.put(source, connection.incarnation());
       routes = map.getMembersCount() == 0 ? List.of() : routesOf(map);
     } catch (TrivetException | InvalidProtocolBufferException e) {
-      // An older node, or one that is down. Outdated routes cost only a second hop.
+      // The node is down. Outdated routes cost only a second hop.
     } finally {
       dueNanos = System.nanoTime() + PERIOD.toNanos();
       isRefreshing.set(false);

@@ -28,7 +28,7 @@ public final class NearestUploads {
 
   /** Rejections that a new connection would get too. */
   private static final Set<ErrorCode> ROUTINE =
-      EnumSet.of(ErrorCode.UNIMPLEMENTED, ErrorCode.NO_SPACE, ErrorCode.TOO_MANY_REQUESTS);
+      EnumSet.of(ErrorCode.NO_SPACE, ErrorCode.TOO_MANY_REQUESTS);
 
   private final FrameClient client;
   private final NearestCalls routes;
@@ -96,9 +96,6 @@ public final class NearestUploads {
         connection.close();
       }
       requireNotInterrupted();
-      if (e.code() == ErrorCode.UNIMPLEMENTED) {
-        return null;
-      }
       if (isReused && isAboutCredential(e.code())) {
         // The client's token, password or user may have changed since it connected.
         FrameConnection fresh = connect(connection.endpoint());

@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * A write that can be retried even if it may have been applied, because nodes deduplicate it by its
  * request id.
  *
- * <p>A node rejects the id on a method that its version does not deduplicate. The write is then
- * sent without an id, and not retried.
- *
  * <p>One sender makes sequential attempts. If an attempt has no response by half the deadline, a
  * second sender starts. The first attempt is not cancelled: a large response goes only to it, while
  * a repeated request gets ANSWER_FORGOTTEN.
@@ -40,9 +37,6 @@ final class IdempotentWrite<Q, A> {
           .setSerializable(true)
           .setKeysOnly(true)
           .build();
-
-  /** The error text of a node that does not accept the id. */
-  private static final String NOT_TAKEN = "trivet-request-bin is no id";
 
   private final ClientContext clientContext;
   private final MethodDescriptor<Q, A> method;
@@ -163,10 +157,6 @@ final class IdempotentWrite<Q, A> {
       return;
     }
     setSent(false);
-    if (number != null && NOT_TAKEN.equals(error.getMessage())) {
-      notTaken(number, error);
-      return;
-    }
     if (error.code() == ErrorCode.REQUEST_FORGOTTEN
         && !mayBeApplied
         && number != null
@@ -190,20 +180,6 @@ final class IdempotentWrite<Q, A> {
       case NOT_APPLIED -> again(error.code(), error);
       case REJECTED, BLOCKED, FAILED -> fail(error);
     }
-  }
-
-  /** Handles an older node that rejected the id and applied nothing. */
-  private void notTaken(RequestId number, TrivetException error) {
-    if (mayBeApplied || !isAlone()) {
-      again(
-          ErrorCode.UNREACHABLE,
-          ErrorCode.OUTCOME_UNKNOWN.exception(
-              "a node of an older version cannot tell whether the request was applied", error));
-      return;
-    }
-    clientContext.numbers().release(number);
-    id = null;
-    send();
   }
 
   /**

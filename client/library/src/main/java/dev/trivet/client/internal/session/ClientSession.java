@@ -259,8 +259,7 @@ public class ClientSession implements AutoCloseable {
 
   private boolean renew(@Nullable LeaseTerms terms, Duration limit) {
     try {
-      RenewalAcknowledgements feed =
-          featureLevel >= FramedTransport.LEVEL ? acknowledgements : null;
+      RenewalAcknowledgements feed = acknowledgements;
       long acknowledged = feed == null ? 0 : feed.acknowledgeable();
       SessionGrant grant =
           SessionGrant.renew(

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt to store bytes as an extent: in frames, or over gRPC for older nodes and proxies. */
+/** One attempt to store bytes as an extent: in frames, or over gRPC through proxies. */
 public final class ExtentUpload {
   private static final int MESSAGE_BYTES = 256 << 10;
 

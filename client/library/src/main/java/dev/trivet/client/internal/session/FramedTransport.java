@@ -15,7 +15,6 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,27 +23,21 @@ import org.jspecify.annotations.Nullable;
  * leader cannot be reached. Reads that want the nearest node get a second connection if that is
  * another one.
  *
- * <p>gRPC takes over in a cluster that is not upgraded, behind a proxy, and while no node accepts a
- * connection. Thread-safe.
+ * <p>gRPC takes over behind a proxy, and while no node accepts a connection. Thread-safe.
  */
 public final class FramedTransport implements SessionTransport {
-  /** From this feature level on, every node serves sessions' connections. */
-  public static final int LEVEL = 8;
 
   private final SessionTransport grpc;
   private final FrameClient frames;
-  private final IntSupplier featureLevel;
   private final ConnectionSlot main;
   private final ConnectionSlot near;
 
   /** The nearest endpoint as of the last read; empty if that is the leader. */
   private volatile String nearest = "";
 
-  private FramedTransport(
-      SessionTransport grpc, FrameClient frames, IntSupplier featureLevel, BooleanSupplier isOver) {
+  private FramedTransport(SessionTransport grpc, FrameClient frames, BooleanSupplier isOver) {
     this.grpc = grpc;
     this.frames = frames;
-    this.featureLevel = featureLevel;
     this.main = new ConnectionSlot(frames, frames.routing()::leader, isOver);
     this.near = new ConnectionSlot(frames, () -> nearest, isOver);
   }
@@ -54,14 +47,13 @@ public final class FramedTransport implements SessionTransport {
    *
    * @param isOver whether the session has ended, which closes its connections
    */
-  public static SessionTransport over(
-      Channel channel, IntSupplier featureLevel, BooleanSupplier isOver) {
+  public static SessionTransport over(Channel channel, BooleanSupplier isOver) {
     if (FrameClient.unwrap(channel) instanceof Interceptor interceptor) {
-      return interceptor.intercept(next -> over(next, featureLevel, isOver));
+      return interceptor.intercept(next -> over(next, isOver));
     }
     FrameClient frames = FrameClient.of(channel);
     SessionTransport grpc = SessionTransport.of(channel);
-    return frames == null ? grpc : new FramedTransport(grpc, frames, featureLevel, isOver);
+    return frames == null ? grpc : new FramedTransport(grpc, frames, isOver);
   }
 
   @Override
@@ -102,8 +94,7 @@ public final class FramedTransport implements SessionTransport {
 
   /** gRPC rejects a request that is too large, without affecting other calls. */
   private <Q> boolean isFramed(MethodDescriptor<Q, ?> method, Q request) {
-    return featureLevel.getAsInt() >= LEVEL
-        && SessionFrames.typeOf(method) >= 0
+    return SessionFrames.typeOf(method) >= 0
         && request instanceof MessageLite message
         && message.getSerializedSize() <= SessionFrames.MAX_MESSAGE_BYTES;
   }

@@ -2,6 +2,7 @@ package dev.trivet.client.internal.session;
 
 import dev.trivet.client.internal.routing.Route;
 import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.OpenSessionRequest;
@@ -39,17 +40,6 @@ public record SessionGrant(
   static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   static final Duration RESUME_ATTEMPT = Duration.ofSeconds(3);
 
-  /** The grant of a session whose locks are always stored. */
-  public SessionGrant(
-      SessionResponse response, long sentNanos, @Nullable LeaseTerms terms, boolean canDelegate) {
-    this(response, sentNanos, terms, canDelegate, /* canReportLocks= */ false);
-  }
-
-  /** The grant of a session without delegations. */
-  public SessionGrant(SessionResponse response, long sentNanos, @Nullable LeaseTerms terms) {
-    this(response, sentNanos, terms, /* canDelegate= */ false);
-  }
-
   /**
    * Starts a request. The id is chosen here, so that a retry after a lost response finds its own
    * session. It is unguessable, so that no client uses another's session by mistake.
@@ -69,7 +59,8 @@ public record SessionGrant(
    * Attaches to a volume.
    *
    * @param limit after which no further attempt begins
-   * @throws TrivetException VOLUME_NOT_FOUND, VOLUME_IN_USE, or why the cluster did not respond
+   * @throws TrivetException VOLUME_NOT_FOUND, VOLUME_IN_USE, UPGRADE_NOT_FINALIZED, or why the
+   *     cluster did not respond
    */
   public static SessionGrant open(
       Channel channel, OpenSessionRequest request, Duration limit, LongSupplier nanoTime) {
@@ -92,6 +83,7 @@ public record SessionGrant(
         long sent = nanoTime.getAsLong();
         SessionResponse opened =
             call(channel, VolumesGrpc.getOpenSessionMethod(), request, options(route, attempt));
+        ServedLevel.require(opened.getFeatureLevel());
         SessionGrant grant =
             new SessionGrant(
                 opened, sent, terms, request.getCanDelegate(), request.getCanReportLocks());
@@ -117,22 +109,12 @@ public record SessionGrant(
    */
   public static SessionGrant resume(
       Channel channel, long sessionId, LeaseTerms terms, LongSupplier nanoTime) {
-    return resume(channel, sessionId, terms, /* canDelegate= */ false, nanoTime);
-  }
-
-  /** As the other, for a process that may follow the protocols of delegations and lock epochs. */
-  public static SessionGrant resume(
-      Channel channel,
-      long sessionId,
-      LeaseTerms terms,
-      boolean canDelegate,
-      LongSupplier nanoTime) {
     RenewSessionRequest request =
         RenewSessionRequest.newBuilder()
             .setSessionId(sessionId)
             .setLease(terms)
-            .setCanDelegate(canDelegate)
-            .setCanReportLocks(canDelegate)
+            .setCanDelegate(true)
+            .setCanReportLocks(true)
             .build();
     Route route = new Route();
     while (true) {

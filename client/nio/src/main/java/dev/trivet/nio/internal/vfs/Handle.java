@@ -47,7 +47,6 @@ public final class Handle {
   /** Larger reads bypass the cache. */
   private static final int MAX_CACHED_READ_BYTES = 64 << 10;
 
-  private static final int COPY_RANGE_LEVEL = 2;
   private static final AtomicLong NUMBERS = new AtomicLong();
 
   private record Size(Session session, long version, long bytes) {}
@@ -221,7 +220,7 @@ public final class Handle {
 
   /** Whether {@link #share} works with this source. */
   public boolean canShare(Handle source) {
-    return source.volume == volume && bound.core.session().featureLevel() >= COPY_RANGE_LEVEL;
+    return source.volume == volume;
   }
 
   /** Copies a part of a range by sharing its extents. Returns its length; 0 at the source's end. */

@@ -6,7 +6,6 @@ import dev.trivet.errors.Errno;
 import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.Privileges;
-import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.SetAttributes;
@@ -110,11 +109,8 @@ public final class Inodes {
     }
   }
 
-  /** Changes anything but the size. A birth time is ignored if the cluster cannot store it. */
+  /** Changes anything but the size. */
   public void set(String path, boolean follows, SetAttributes.Builder change) throws IOException {
-    if (!InodeRules.storesBirthTimes(volume.session().core.session().featureLevel())) {
-      change.clearBirthTimeNanos();
-    }
     volume.change(
         path,
         (session, files) -> {

@@ -16,7 +16,6 @@ import { shellLine } from "../lib/shell-words.js";
 
 const POLL_MILLIS = 5_000;
 const BACKUPS_PER_PAGE = 10;
-const HISTORY_LEVEL = 3;
 const MAX_NAME = { VOLUME: 255, BUCKET: 63 };
 const SUFFIX = "-restored";
 const SFTP = "sftp://";
@@ -153,8 +152,7 @@ export function BackupSchedule({ schedule, verification }) {
   );
 }
 
-/** @param {{featureLevel: number}} props */
-export function BackupHistory({ featureLevel }) {
+export function BackupHistory() {
   const loaded = useLoad(async () => (await call("Backups/ListHistory")).backups, [], POLL_MILLIS);
   return h(
     Card,
@@ -165,11 +163,7 @@ export function BackupHistory({ featureLevel }) {
       empty: {
         icon: "history",
         title: "No backups are recorded",
-        text: [
-          featureLevel < HISTORY_LEVEL && "The history begins once the upgrade is finalized. ",
-          h("code", null, "trivet backup ls"),
-          " lists what a repository holds.",
-        ],
+        text: [h("code", null, "trivet backup ls"), " lists what a repository holds."],
       },
     }),
   );

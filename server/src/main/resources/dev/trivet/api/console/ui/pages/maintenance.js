@@ -55,7 +55,7 @@ export function MaintenancePage({ overview }) {
   const backups = [
     h(LastBackup, backup ?? {}),
     h(BackupSchedule, backup ?? {}),
-    h(BackupHistory, { featureLevel: overview.status.featureLevel }),
+    h(BackupHistory),
   ];
   return [
     h(PageHeader, {

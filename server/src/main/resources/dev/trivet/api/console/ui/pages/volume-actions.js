@@ -69,7 +69,6 @@ export function createVolume() {
       const root = parseRoot(values);
       const sharing = values.shared && values.sharing === DELEGATED ? DELEGATED : undefined;
       const method = root || sharing ? "Volumes/CreateVolumeWithRoot" : "Volumes/CreateVolume";
-      // Defaults are left out, because a cluster at a low feature level rejects these fields.
       const { volume } = await call(method, {
         name: values.name.trim(),
         quotaBytes: parseSize(values.quota),
