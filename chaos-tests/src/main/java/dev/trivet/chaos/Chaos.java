@@ -58,7 +58,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "SECONDS",
       description =
           "How long to inject faults; each selected fault comes at least once"
-              + " (60; with --plant no longer than that).")
+              + " (60; with --inject-bug no longer than that).")
   private @Nullable Long seconds;
 
   @Option(
@@ -66,7 +66,7 @@ public final class Chaos implements Callable<Integer> {
       paramLabel = "NAME,...|all|random",
       split = ",",
       description =
-          "Faults, in this order; all: each, shuffled; random: any (all; with --plant those that"
+          "Faults, in this order; all: each, shuffled; random: any (all; with --inject-bug those that"
               + " find it); others may be named beside all and random.")
   private List<String> faults = List.of();
 
@@ -80,11 +80,11 @@ public final class Chaos implements Callable<Integer> {
       names = "--workloads",
       paramLabel = "NAME,...|all",
       split = ",",
-      description = "Client workloads (all; with --plant those that detect the bug).")
+      description = "Client workloads (all; with --inject-bug those that detect the bug).")
   private List<String> workloads = List.of();
 
   @Option(
-      names = {"--inject-bug", "--plant"},
+      names = "--inject-bug",
       paramLabel = "NAME",
       description =
           "Start the nodes with a deliberate bug, which the run must find. See"
@@ -105,7 +105,7 @@ public final class Chaos implements Callable<Integer> {
   private boolean isSerializable;
 
   @Option(
-      names = {"--no-log-check", "--unjudged-logs"},
+      names = "--no-log-check",
       description = "Do not fail on unexpected warnings and errors in the nodes' logs.")
   private boolean areLogsUnjudged;
 

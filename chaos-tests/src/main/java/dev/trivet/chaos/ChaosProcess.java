@@ -97,7 +97,7 @@ public final class ChaosProcess {
     command.addAll(arguments);
     command.addAll(
         List.of(
-            "--folder",
+            "--work-dir",
             directory.resolve("nodes").toString(),
             "--report",
             directory.resolve("report.html").toString(),

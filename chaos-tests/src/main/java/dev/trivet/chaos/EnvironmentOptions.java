@@ -41,7 +41,7 @@ final class EnvironmentOptions {
   private String environment = "auto";
 
   @Option(
-      names = {"--work-dir", "--folder"},
+      names = "--work-dir",
       paramLabel = "DIR",
       description = "The directory for the nodes' data; it must have none yet (${DEFAULT-VALUE}).")
   private Path folder = Path.of("chaos-data");
@@ -94,7 +94,7 @@ final class EnvironmentOptions {
   private int snapshotEvery = 1_000;
 
   @Option(
-      names = {"--upgrade-from", "--former"},
+      names = "--upgrade-from",
       paramLabel = "DIR",
       description =
           "For the fault upgrade: the distribution of an older version, on which the node"
@@ -169,7 +169,7 @@ final class EnvironmentOptions {
     Path first = folder().resolve("n1");
     if (Files.exists(first.resolve("identity")) || Files.exists(first.resolve("member"))) {
       throw new IllegalArgumentException(
-          folder() + " holds data of nodes: choose another --folder");
+          folder() + " holds data of nodes: choose another --work-dir");
     }
     if (former != null && !Files.isDirectory(former.resolve("lib"))) {
       throw new IllegalArgumentException(former + " has no lib: it is no distribution");

@@ -58,14 +58,14 @@ public final class LongRun implements Callable<Integer> {
   private int faultsPerRun = 14;
 
   @Option(
-      names = {"--include", "--also"},
+      names = "--include",
       split = ",",
       paramLabel = "NAME,...",
       description = "Kinds to add to the default ones.")
   private List<String> also = List.of();
 
   @Option(
-      names = {"--exclude", "--without"},
+      names = "--exclude",
       split = ",",
       paramLabel = "NAME,...",
       description = "Default kinds to leave out.")
@@ -87,7 +87,7 @@ public final class LongRun implements Callable<Integer> {
   private long recoverySeconds = 90;
 
   @Option(
-      names = {"--work-dir", "--folder"},
+      names = "--work-dir",
       paramLabel = "DIR",
       required = true,
       description = "Gets summary.md, and a directory with the report of each seed.")

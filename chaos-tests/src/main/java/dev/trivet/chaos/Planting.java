@@ -45,7 +45,7 @@ public interface Planting {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "--plant: this distribution has no bugs to plant; a checkout of the source"
-                        + " has: chaos-tests/run chaos --plant NAME"));
+                    "--inject-bug: this distribution has no bugs to plant; a checkout of the source"
+                        + " has: chaos-tests/run chaos --inject-bug NAME"));
   }
 }

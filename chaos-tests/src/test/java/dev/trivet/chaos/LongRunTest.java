@@ -22,7 +22,7 @@ final class LongRunTest {
   @Test
   void everyUsualKindComesOnceInEachOfSoManyRounds() {
     List<List<String>> runs =
-        runs("--folder", "x", "--seeds", "3", "--also", "old-copy", "--without", "wan");
+        runs("--work-dir", "x", "--seeds", "3", "--include", "old-copy", "--exclude", "wan");
 
     Map<String, Long> times =
         runs.stream()
@@ -43,19 +43,19 @@ final class LongRunTest {
 
   @Test
   void anUnknownNameAndNumbersBelowOneAreRefused() {
-    assertThatThrownBy(() -> runs("--folder", "x", "--without", "wann"))
+    assertThatThrownBy(() -> runs("--work-dir", "x", "--exclude", "wann"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("wann");
-    assertThatThrownBy(() -> runs("--folder", "x", "--faults-per-run", "0"))
+    assertThatThrownBy(() -> runs("--work-dir", "x", "--faults-per-run", "0"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("--faults-per-run");
   }
 
   @Test
   void theSameFirstSeedGivesTheSameRunsAndAnotherOneOthers() {
-    List<List<String>> runs = runs("--folder", "x", "--first-seed", "7");
+    List<List<String>> runs = runs("--work-dir", "x", "--first-seed", "7");
 
-    assertThat(runs("--folder", "x", "--first-seed", "7")).isEqualTo(runs);
-    assertThat(runs("--folder", "x", "--first-seed", "8")).isNotEqualTo(runs);
+    assertThat(runs("--work-dir", "x", "--first-seed", "7")).isEqualTo(runs);
+    assertThat(runs("--work-dir", "x", "--first-seed", "8")).isNotEqualTo(runs);
   }
 }

@@ -139,6 +139,9 @@ final class ServeConfigIT {
     assertThat(run.code()).as(run.text()).isZero();
     assertThat(run.text().lines())
         .contains("serve.name = n3  # flag --name", "serve.data = /srv/my data  # flag --data");
+    Files.writeString(file, "\uFEFF" + options, StandardCharsets.UTF_16LE);
+    assertThat(run(Map.of(), "serve", "@" + file, "--print-config").text())
+        .contains("not UTF-8 text");
   }
 
   /** Its log is a node's then, too. */
@@ -164,7 +167,7 @@ final class ServeConfigIT {
     Run run = run(Map.of("TRIVET_SERVE_NAM", "n7"), "serve", "--client", "h:2379");
 
     assertThat(run.code()).isEqualTo(2);
-    assertThat(run.text()).contains("did you mean TRIVET_SERVE_NAME?");
+    assertThat(run.text()).contains("sets the unknown variable TRIVET_SERVE_");
   }
 
   /** They are exported where the command line is used, too. */

@@ -151,7 +151,7 @@ final class DataCommandsIT {
         CompletableFuture.supplyAsync(() -> run("volume rollback sized@empty --discard"));
     node.expireUntil(rollback::isDone);
     var _ = rollback.join();
-    CommandRun shared = run("volume snapshot list sized");
+    CommandRun shared = run("volume snapshot ls sized");
     var _ = run("volume snapshot rm sized@a");
 
     assertThat(shared.out().lines().skip(1)).hasSize(3).allMatch(line -> line.endsWith(" 0 B"));

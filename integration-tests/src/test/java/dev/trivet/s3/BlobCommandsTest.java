@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.Digests;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.ObjectsGrpc;
@@ -14,7 +15,6 @@ import dev.trivet.proto.blobs.ListRequest;
 import dev.trivet.proto.blobs.Listing;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.transfer.FileUpload;
-import dev.trivet.transfer.Hashes;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -115,7 +115,7 @@ final class BlobCommandsTest {
                     });
 
     assertThat(opened).as("two parts are compared, and two are sent").hasValue(4);
-    assertThat(stored.getSha256().toByteArray()).isEqualTo(Hashes.sha256().digest(content));
+    assertThat(stored.getSha256().toByteArray()).isEqualTo(Digests.sha256().digest(content));
     assertThat(Arrays.mismatch(node.read("resumed", "large"), content)).isEqualTo(-1);
     assertThat(node.run(0, "bucket inspect resumed")).containsPattern("open uploads +0");
     assertThat(node.run(0, "blob sync " + tree + " trivet:resumed")).contains("1 unchanged");
@@ -170,7 +170,7 @@ final class BlobCommandsTest {
           new FileUpload(client.blobs(), header, 5 << 20).put(new ByteArrayInputStream(content));
 
       assertThat(stored.getPartCount()).isZero();
-      assertThat(stored.getSha256().toByteArray()).isEqualTo(Hashes.sha256().digest(content));
+      assertThat(stored.getSha256().toByteArray()).isEqualTo(Digests.sha256().digest(content));
     } finally {
       older.shutdownNow();
     }

@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.trivet.transfer.Hashes;
+import dev.trivet.common.Digests;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -110,7 +110,7 @@ final class FlawedSource implements AutoCloseable {
           switch (key) {
             case "damaged", "encrypted-opaque" -> "0".repeat(32);
             case "opaque-etag" -> "opaque";
-            default -> HexFormat.of().formatHex(Hashes.md5().digest(CONTENT));
+            default -> HexFormat.of().formatHex(Digests.md5().digest(CONTENT));
           };
       xml.append("<Contents><Key>%s</Key><ETag>%s</ETag><Size>300000</Size>".formatted(key, etag))
           .append("<LastModified>2020-01-01T00:00:00Z</LastModified></Contents>");

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Splitter;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.trivet.transfer.Hashes;
+import dev.trivet.common.Digests;
 import dev.trivet.transfer.ObjectListing;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -111,7 +111,7 @@ final class ScriptedSource implements AutoCloseable {
   }
 
   static String etag(byte[] content) {
-    return '"' + HexFormat.of().formatHex(Hashes.md5().digest(content)) + '"';
+    return '"' + HexFormat.of().formatHex(Digests.md5().digest(content)) + '"';
   }
 
   private void respond(HttpExchange exchange) throws IOException {

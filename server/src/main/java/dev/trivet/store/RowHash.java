@@ -40,7 +40,7 @@ public final class RowHash {
     return over(mix(of(table, key) ^ value.length, K1), value);
   }
 
-  /** Hashes only the table and key. Part of the stored format. */
+  /** Digests only the table and key. Part of the stored format. */
   public static long of(Table table, byte[] key) {
     return over(mix(K0 ^ table.id(), K1 ^ key.length), key);
   }

@@ -84,7 +84,7 @@ public final class EtcdComparison implements Callable<Integer> {
   private boolean isLeaderOnly;
 
   @Option(
-      names = {"--work-dir", "--folder"},
+      names = "--work-dir",
       paramLabel = "DIR",
       description = "Where the nodes' data goes; must not exist (${DEFAULT-VALUE}).")
   private Path folder = Path.of("beside-data");

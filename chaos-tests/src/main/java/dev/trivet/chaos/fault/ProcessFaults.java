@@ -65,7 +65,7 @@ final class ProcessFaults {
             }),
         FaultKind.of(
                 "upgrade",
-                "the same, and each comes back as this version; --former says what they are before",
+                "the same, and each comes back as this version; --upgrade-from says what they are before",
                 ProcessFaults::upgrade)
             .ofTrivet()
             .onlyWhenNamed());

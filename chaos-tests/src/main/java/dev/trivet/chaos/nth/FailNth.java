@@ -71,7 +71,7 @@ public final class FailNth implements Callable<Integer> {
   private long stride = 1;
 
   @Option(
-      names = {"--work-dir", "--folder"},
+      names = "--work-dir",
       paramLabel = "DIR",
       description = "Where the nodes' data goes; must not exist (${DEFAULT-VALUE}).")
   private Path folder = Path.of("nth-data");

@@ -68,7 +68,7 @@ public final class Planted implements Callable<Integer> {
   private String environment = "auto";
 
   @Option(
-      names = {"--work-dir", "--folder"},
+      names = "--work-dir",
       paramLabel = "DIR",
       description = "Where data and reports go; must not have any (${DEFAULT-VALUE}).")
   private Path folder = Path.of("planted-data");
@@ -120,7 +120,7 @@ public final class Planted implements Callable<Integer> {
    * Repeats until the bug is found, because some only show when a fault hits at the right moment.
    */
   private Trial run(Plant plant) throws IOException, InterruptedException {
-    List<String> arguments = List.of("--plant", plant.name());
+    List<String> arguments = List.of("--inject-bug", plant.name());
     long seconds = 0;
     for (long next = seed; ; next++) {
       Duration left = LIMIT.minusSeconds(seconds);

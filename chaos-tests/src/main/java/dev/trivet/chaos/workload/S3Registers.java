@@ -7,6 +7,7 @@ import dev.trivet.chaos.environment.Waiting;
 import dev.trivet.chaos.history.register.RegisterCall;
 import dev.trivet.chaos.history.register.RegisterResponse;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.s3client.S3Connection;
@@ -17,8 +18,6 @@ import dev.trivet.s3client.S3Signer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -140,11 +139,7 @@ final class S3Registers implements RegisterStore {
   }
 
   private static String etag(String value) {
-    try {
-      byte[] md5 = MessageDigest.getInstance("MD5").digest(BlobRegisters.content(value));
-      return "\"" + HexFormat.of().formatHex(md5) + "\"";
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java runtime has MD5", e);
-    }
+    byte[] md5 = Digests.md5().digest(BlobRegisters.content(value));
+    return "\"" + HexFormat.of().formatHex(md5) + "\"";
   }
 }

@@ -29,7 +29,7 @@ final class EtcdComparisonTest {
                 "--rounds=1",
                 "--seconds=5",
                 "--warm=0",
-                "--folder=" + folder.resolve("data"));
+                "--work-dir=" + folder.resolve("data"));
 
     assertThat(said.toString().lines().skip(2))
         .singleElement()

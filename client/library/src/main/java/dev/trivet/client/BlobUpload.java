@@ -3,6 +3,7 @@ package dev.trivet.client;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.client.internal.rpc.ByteCall;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.BlobsGrpc;

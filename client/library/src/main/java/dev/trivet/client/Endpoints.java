@@ -1,6 +1,5 @@
 package dev.trivet.client;
 
-import dev.trivet.client.internal.input.InputText;
 import dev.trivet.client.internal.routing.Endpoint;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -33,7 +32,7 @@ public record Endpoints(List<String> addresses, String scheme) {
     List<String> addresses = new ArrayList<>();
     String common = "";
     for (String entry : String.join(",", texts).split(",", -1)) {
-      String text = InputText.trim(entry);
+      String text = entry.strip();
       if (text.isEmpty()) {
         continue;
       }

@@ -1,5 +1,6 @@
 package dev.trivet.client;
 
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.snapshot.SnapshotEnd;

@@ -1,6 +1,7 @@
 package dev.trivet.api.accesskeys;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.proto.accesskeys.AccessKey;
@@ -12,7 +13,6 @@ import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import javax.crypto.Cipher;
-import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -144,14 +144,7 @@ public final class SecretKeys {
       throw ErrorCode.ACCESS_KEY_NOT_FOUND.exception(
           "access key " + key.getId() + " was created under another secret file than this node's");
     }
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      byte[] macKey = status == AccessKey.Status.PROTECTED ? masterKey : unprotectedKey;
-      mac.init(new SecretKeySpec(macKey, mac.getAlgorithm()));
-      mac.update(key.getSalt().toByteArray());
-      return mac.doFinal(key.getIdBytes().toByteArray());
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java runtime has HmacSHA256", e);
-    }
+    byte[] macKey = status == AccessKey.Status.PROTECTED ? masterKey : unprotectedKey;
+    return Digests.hmac(macKey, key.getSalt().toByteArray(), key.getIdBytes().toByteArray());
   }
 }

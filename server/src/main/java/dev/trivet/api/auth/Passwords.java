@@ -26,7 +26,7 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes and verifies passwords with salted PBKDF2-HMAC-SHA-256 (RFC 8018). That is deliberately
+ * Digests and verifies passwords with salted PBKDF2-HMAC-SHA-256 (RFC 8018). That is deliberately
  * slow, so it runs on two threads of its own.
  *
  * <p>At most 64 requests wait, and client addresses take turns. When the queue is full, the address
@@ -105,7 +105,7 @@ public final class Passwords implements AutoCloseable {
     other = HashedPassword.newBuilder().setSalt(salt()).setIterations(iterations).build();
   }
 
-  /** Hashes a password for storage. */
+  /** Digests a password for storage. */
   public CompletableFuture<HashedPassword> hash(String password) {
     return slowly(
         () -> {

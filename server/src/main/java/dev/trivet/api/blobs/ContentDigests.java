@@ -1,6 +1,7 @@
 package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.extents.Crc64Checksum;
 import dev.trivet.extents.io.ByteArrays;
 import dev.trivet.proto.blobs.Checksum;
@@ -25,10 +26,9 @@ final class ContentDigests {
 
   ContentDigests(boolean withMd5, boolean withSha256, Checksum.Algorithm algorithm) {
     this.algorithm = algorithm;
-    this.md5 = withMd5 ? Checksums.digest("MD5") : null;
-    this.sha1 = algorithm == Checksum.Algorithm.SHA1 ? Checksums.digest("SHA-1") : null;
-    this.sha256 =
-        withSha256 || algorithm == Checksum.Algorithm.SHA256 ? Checksums.digest("SHA-256") : null;
+    this.md5 = withMd5 ? Digests.md5() : null;
+    this.sha1 = algorithm == Checksum.Algorithm.SHA1 ? Digests.sha1() : null;
+    this.sha256 = withSha256 || algorithm == Checksum.Algorithm.SHA256 ? Digests.sha256() : null;
     this.crc =
         switch (algorithm) {
           case CRC32 -> new CRC32();

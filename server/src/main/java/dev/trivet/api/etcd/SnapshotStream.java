@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.api.edge.ReplyStream;
+import dev.trivet.common.Digests;
 import dev.trivet.proto.etcd.ResponseHeader;
 import dev.trivet.proto.etcd.SnapshotResponse;
 import dev.trivet.proto.snapshot.SnapshotHead;
@@ -15,7 +16,6 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
@@ -37,7 +37,7 @@ final class SnapshotStream {
   private final ReplyStream<SnapshotResponse> replies;
   private final SnapshotResponse form;
   private final long expectedBytes;
-  private final MessageDigest digest = sha256();
+  private final MessageDigest digest = Digests.sha256();
   private long sent;
 
   /**
@@ -90,13 +90,5 @@ final class SnapshotStream {
     crc.update(frame.slice(LENGTH_BYTES, size));
     frame.position(LENGTH_BYTES + size).putInt((int) crc.getValue());
     return UnsafeByteOperations.unsafeWrap(frame.flip());
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
   }
 }

@@ -1,12 +1,12 @@
 package dev.trivet.state.objects;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.Part;
 import java.math.BigInteger;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32;
@@ -18,15 +18,6 @@ import java.util.zip.CRC32C;
  */
 public final class Checksums {
   private Checksums() {}
-
-  /** A digest that every Java platform has. */
-  public static MessageDigest digest(String name) {
-    try {
-      return MessageDigest.getInstance(name);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java platform lacks " + name, e);
-    }
-  }
 
   /** A CRC as S3 encodes it. */
   public static ByteString crcBytes(Checksum.Algorithm algorithm, long crc) {
@@ -59,7 +50,7 @@ public final class Checksums {
   }
 
   static String etag(List<Part> parts) {
-    MessageDigest md5 = digest("MD5");
+    MessageDigest md5 = Digests.md5();
     parts.forEach(part -> md5.update(HexFormat.of().parseHex(part.getEtag())));
     return HexFormat.of().formatHex(md5.digest()) + "-" + parts.size();
   }
@@ -79,8 +70,8 @@ public final class Checksums {
         ByteString.copyFrom(parts.stream().map(part -> part.getChecksum().getValue()).toList())
             .toByteArray();
     if (algorithm == Checksum.Algorithm.SHA1 || algorithm == Checksum.Algorithm.SHA256) {
-      String name = algorithm == Checksum.Algorithm.SHA1 ? "SHA-1" : "SHA-256";
-      return ByteString.copyFrom(digest(name).digest(values));
+      MessageDigest sha = algorithm == Checksum.Algorithm.SHA1 ? Digests.sha1() : Digests.sha256();
+      return ByteString.copyFrom(sha.digest(values));
     }
     java.util.zip.Checksum crc = algorithm == Checksum.Algorithm.CRC32 ? new CRC32() : new CRC32C();
     crc.update(values);

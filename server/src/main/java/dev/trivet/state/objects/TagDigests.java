@@ -3,6 +3,7 @@ package dev.trivet.state.objects;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.EvaluatedTags;
 import dev.trivet.proto.blobs.Manifest;
@@ -23,7 +24,7 @@ public final class TagDigests {
   public static EvaluatedTags of(Rows rows, ObjectName name) {
     Manifest object = Versions.find(rows, name.getBucket(), name.getKey(), name.getVersionId());
     Map<String, String> tags = object == null ? Map.of() : new TreeMap<>(object.getTagsMap());
-    MessageDigest digest = Checksums.digest("SHA-256");
+    MessageDigest digest = Digests.sha256();
     tags.forEach(
         (key, value) ->
             digest.update(

@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.Slice;
@@ -21,7 +22,6 @@ import dev.trivet.state.volumes.layers.StepBudget;
 import dev.trivet.store.Cursor;
 import dev.trivet.store.Table;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -243,12 +243,8 @@ public final class SliceMoves {
   }
 
   private static ByteString sha256(ByteString bytes) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(bytes.asReadOnlyByteBuffer());
-      return ByteString.copyFrom(digest.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    MessageDigest digest = Digests.sha256();
+    digest.update(bytes.asReadOnlyByteBuffer());
+    return ByteString.copyFrom(digest.digest());
   }
 }

@@ -6,7 +6,6 @@ import dev.trivet.cli.admin.ScrubCommand;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.node.bootstrap.InitialMember.Addresses;
@@ -211,7 +210,7 @@ final class RecoverCommand implements Callable<Integer> {
     if (given == null) {
       return former;
     }
-    String text = InputText.trim(given);
+    String text = given.strip();
     Matcher address = ADDRESS.matcher(text);
     if (!address.matches() || Integer.parseInt(address.group(1)) > MAX_PORT) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -253,7 +252,7 @@ final class RecoverCommand implements Callable<Integer> {
     }
     output.hint("This cannot be undone. Type the member's name (" + member + ") to continue:");
     String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
-    if (answer == null || !InputText.trim(answer).equals(member)) {
+    if (answer == null || !answer.strip().equals(member)) {
       throw new CommandFailure(
           ErrorCode.INVALID_ARGUMENT.exception(
               "the recovery was not confirmed, and nothing was changed"),

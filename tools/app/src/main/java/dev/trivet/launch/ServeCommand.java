@@ -2,6 +2,7 @@ package dev.trivet.launch;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import com.google.common.base.CharMatcher;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.trivet.api.auth.TokenKind;
@@ -14,7 +15,8 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.settings.Settings;
 import dev.trivet.cli.settings.Settings.Setting;
 import dev.trivet.client.ByteSize;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.logs.LogOptions;
@@ -28,7 +30,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Stack;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -40,15 +44,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Runs a node until it is stopped or hits a fatal error. */
 @Command(
     name = "serve",
     description = "Run a node.",
+    preprocessor = ServeCommand.OptionsFileText.class,
     footer = {
       "",
       "Without options, runs a single node for local use. A node with an empty data"
@@ -61,6 +69,20 @@ final class ServeCommand implements Callable<Integer> {
    * Below the 30 s after which the stack file and the systemd unit kill a node. Tests change it.
    */
   private static final long STOP_MILLIS = Long.getLong("trivet.stop-millis", 25_000);
+
+  /** picocli reads an {@code @FILE} as UTF-8, but leaves its byte order mark on the first word. */
+  static final class OptionsFileText implements IParameterPreprocessor {
+    @Override
+    public boolean preprocess(
+        Stack<String> words, CommandSpec command, ArgSpec argument, Map<String, Object> info) {
+      if (words.stream().anyMatch(word -> word.startsWith("\uFFFD"))) {
+        throw new ParameterException(command.commandLine(), "the options are not UTF-8 text");
+      }
+      words.removeIf("\uFEFF"::equals);
+      words.replaceAll(CharMatcher.is('\uFEFF')::trimLeadingFrom);
+      return false;
+    }
+  }
 
   @Option(
       names = "--name",
@@ -326,12 +348,12 @@ final class ServeCommand implements Callable<Integer> {
     }
     String password;
     try {
-      password = InputText.read(rootPasswordFile).replaceFirst("\\R\\z", "");
+      password = SecretText.decode(TextInput.bytesOf(rootPasswordFile)).replaceFirst("\\R\\z", "");
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read --root-password-file " + rootPasswordFile + ": " + e, e);
     }
-    if (InputText.trim(password).isEmpty()) {
+    if (SecretText.trim(password).isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--root-password-file " + rootPasswordFile + " is empty");
     }

@@ -34,21 +34,9 @@ final class UsageErrorsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "volume create v --shared true | volume create | --shared | true",
-        "volume create --shared No --if-absent yes v | volume create | --shared | false",
-        "volume create v --shared=yes | volume create | --shared | true",
-        "volume update v --shared=off | volume update | --shared | false",
-        "volume update v --shared false | volume update | --shared | false",
-        "volume create v --shared<CR> | volume create | --shared | true",
-        "volume snapshot list v -o json<CR> | volume snapshot ls | --output | json",
-        "volume LIST --trash | volume ls | --trash | true",
-        "volume delete v --purge | volume rm | --purge | true",
-        "lease ls -o json | lease list | --output | json",
-        "backup prune --repo r --keep-daily 7d | backup prune | --keep-daily | 7",
-        "backup prune --repo r --keep-monthly 12Months | backup prune | --keep-monthly | 12",
-        "cluster recover --data-dir d --bump-revision 1e9 | cluster recover | --bump-revision | 1000000000",
-        "get k --limit 10,000 | get | --limit | 10000",
-        "get k --limit 1.5e3 | get | --limit | 1500"
+        "volume create v --shared=TRUE | volume create | --shared | true",
+        "volume update v --shared=false | volume update | --shared | false",
+        "backup prune --repo r --keep-daily 7 | backup prune | --keep-daily | 7"
       })
   void aClearMeaningIsAccepted(String line, String command, String option, String value) {
     assertThat(run(line)).as(err.toString()).isZero();
@@ -70,7 +58,7 @@ final class UsageErrorsTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "volme ls | unknown command 'trivet volme'; did you mean 'volume'?",
+        "volme ls | unknown command 'trivet volme'; the commands are ",
         "rm data | unknown command 'trivet rm'",
         "volume | 'trivet volume' needs a command: ",
         "volume snapshot db s | the commands are create, ls, rm, schedule",
@@ -80,16 +68,17 @@ final class UsageErrorsTest {
         "--endpoints a:1 get k | has no option --endpoints: options go after",
         "volume create | missing NAME; usage: trivet volume create [OPTIONS] NAME",
         "volume create a b | unexpected argument 'b'; usage: ",
-        "volume create a --qouta=secret | unknown option --qouta; did you mean '--quota'?",
+        "volume create a --quoat=secret | unknown option --quoat; did you mean --quota?",
+        "volume create a --shared true | unexpected argument 'true'",
+        "volume list | the commands are ",
         "volume create a --quota | --quota needs a value",
         "volume create a --quota --shared | --quota needs a value",
         "volume create a --quota 1g --quota 2g | --quota is given more than once",
         "volume create a --shared=maybe | --shared: 'maybe' is neither true nor false",
         "volume ls -o xml | --output: 'xml' is not one of table, json, yaml, value",
         "backup prune --repo r --keep-daily 2w | --keep-daily: '2w' is not a whole number",
-        "backup prune --repo r --keep-last 1e10 | '1e10' is out of range",
+        "backup prune --repo r --keep-last 10000000000 | or is out of range",
         "get k --limit 1.000 | '1.000' is not a whole number",
-        "get k --limit 1.25e1 | '1.25e1' is not a whole number",
         "lease grant soon | 'soon' is not a duration"
       })
   void anythingElseNamesTheCause(String line, String message) {
@@ -124,7 +113,7 @@ final class UsageErrorsTest {
 
   private int run(String line) {
     err.getBuffer().setLength(0);
-    return root.execute(line.replace("<CR>", "\r").split(" "));
+    return root.execute(line.split(" "));
   }
 
   private int record(ParseResult result) {

@@ -4,7 +4,7 @@ import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RunUpdate;
@@ -49,8 +49,7 @@ final class BackupRun {
       return backup;
     } catch (RuntimeException e) {
 
-      run.end(
-          BackupResult.newBuilder().setError(PlainMessages.shortLine(PlainMessages.describe(e))));
+      run.end(BackupResult.newBuilder().setError(FileErrors.shortLine(FileErrors.messageOf(e))));
       throw e;
     } finally {
       renewals.shutdown();

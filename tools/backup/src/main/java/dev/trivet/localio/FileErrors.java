@@ -1,5 +1,7 @@
 package dev.trivet.localio;
 
+import com.google.common.base.Ascii;
+import com.google.common.base.CharMatcher;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -33,6 +35,26 @@ public final class FileErrors {
     return e instanceof FileSystemException known && known.getFile() != null
         ? known.getFile() + ": " + reason(e)
         : reason(e);
+  }
+
+  /** Any exception in words, for a report that lists failures. */
+  public static String messageOf(Throwable error) {
+    if (error instanceof IOException own) {
+      return describe(own);
+    }
+    String message = error.getMessage() == null ? error.toString() : error.getMessage();
+    if (!(error.getCause() instanceof IOException cause)) {
+      return message;
+    }
+    boolean namesFile =
+        cause instanceof FileSystemException known
+            && message.replace(cause.toString(), "").contains(String.valueOf(known.getFile()));
+    return message.replace(cause.toString(), namesFile ? reason(cause) : describe(cause));
+  }
+
+  /** At most 1,000 characters on one line, for a report that the cluster stores. */
+  public static String shortLine(String message) {
+    return Ascii.truncate(CharMatcher.javaIsoControl().collapseFrom(message, ' '), 1000, "");
   }
 
   /** The cause alone, such as "permission denied". */

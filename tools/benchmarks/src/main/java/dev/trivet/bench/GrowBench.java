@@ -91,7 +91,7 @@ public final class GrowBench {
     return report;
   }
 
-  /** Hashes numbers into keys, so that consecutive writes are not adjacent in key order. */
+  /** Digests numbers into keys, so that consecutive writes are not adjacent in key order. */
   private static ByteString key(int number) {
     long mixed = number * 0x9E3779B97F4A7C15L;
     mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;

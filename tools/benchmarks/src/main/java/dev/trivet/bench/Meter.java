@@ -1,6 +1,5 @@
 package dev.trivet.bench;
 
-import dev.trivet.localio.PlainMessages;
 import org.HdrHistogram.Histogram;
 
 /** Counts responses. Confined to the wire's thread. */
@@ -23,7 +22,7 @@ final class Meter {
       errors++;
     }
     if (firstError.isEmpty()) {
-      firstError = PlainMessages.of(why);
+      firstError = why;
     }
   }
 

@@ -23,10 +23,8 @@ import dev.trivet.cli.kv.TxnCommand;
 import dev.trivet.cli.kv.WatchCommand;
 import dev.trivet.cli.objects.BlobCommand;
 import dev.trivet.cli.objects.BucketCommand;
-import dev.trivet.cli.options.TypedValues;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
-import dev.trivet.cli.settings.ArgumentFiles;
 import dev.trivet.cli.settings.Settings;
 import dev.trivet.cli.usage.DfCommand;
 import dev.trivet.cli.usage.TopCommand;
@@ -98,8 +96,7 @@ public final class Cli {
   /** picocli applies these settings only to the subcommands that exist at the time. */
   private static CommandLine configure(CommandLine root) {
     Errors errors = new Errors();
-    return TypedValues.register(root)
-        .setExecutionExceptionHandler(errors)
+    return root.setExecutionExceptionHandler(errors)
         .setParameterExceptionHandler(errors)
         .setHelpFactory(CommandHelp::new)
         .setUsageHelpWidth(CommandHelp.WIDTH)
@@ -173,15 +170,13 @@ public final class Cli {
     Security.setProperty(NAME_SECONDS, "5");
     System.setProperty(NAME_SECONDS, System.getProperty(NAME_SECONDS, "5"));
     String output = environment.get("TRIVET_OUTPUT");
-    String[] expanded;
     try {
       var _ = Settings.apply(commandLine, arguments, environment);
-      // Stack files give a node its options in a file.
-      expanded = isServe(arguments) ? ArgumentFiles.expand(arguments) : arguments;
     } catch (TrivetException e) {
       return Errors.tell(commandLine.getErr(), e, arguments, output);
     }
-    int code = commandLine.execute(expanded);
+    // Stack files give a node its options in a file.
+    int code = commandLine.setExpandAtFiles(isServe(arguments)).execute(arguments);
     if (code != 0) {
       return code;
     }

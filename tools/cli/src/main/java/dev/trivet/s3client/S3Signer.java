@@ -2,10 +2,9 @@ package dev.trivet.s3client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import java.net.URI;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,7 +12,6 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HexFormat;
 import java.util.Locale;
-import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.SdkHttpMethod;
@@ -113,32 +111,22 @@ public final class S3Signer {
   }
 
   private String sign(String timestamp, String canonicalRequest) {
-    try {
-      String scope = scope(timestamp);
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(canonicalRequest.getBytes(UTF_8));
-      String text = String.join("\n", ALGORITHM, timestamp, scope, HexFormat.of().formatHex(hash));
-      return HexFormat.of().formatHex(hmac(signingKey(scope), text));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java runtime has SHA-256 and HmacSHA256", e);
-    }
+    String scope = scope(timestamp);
+    byte[] hash = Digests.sha256().digest(canonicalRequest.getBytes(UTF_8));
+    String text = String.join("\n", ALGORITHM, timestamp, scope, HexFormat.of().formatHex(hash));
+    return HexFormat.of().formatHex(Digests.hmac(signingKey(scope).getEncoded(), text));
   }
 
-  private SecretKeySpec signingKey(String scope) throws GeneralSecurityException {
+  private SecretKeySpec signingKey(String scope) {
     SigningKey last = lastKey;
     if (last != null && last.scope().equals(scope)) {
       return last.key();
     }
     SecretKeySpec key = new SecretKeySpec(("AWS4" + secretKey).getBytes(UTF_8), "HmacSHA256");
     for (String part : scope.split("/", -1)) {
-      key = new SecretKeySpec(hmac(key, part), key.getAlgorithm());
+      key = new SecretKeySpec(Digests.hmac(key.getEncoded(), part), key.getAlgorithm());
     }
     lastKey = new SigningKey(scope, key);
     return key;
-  }
-
-  private static byte[] hmac(SecretKeySpec key, String text) throws GeneralSecurityException {
-    Mac mac = Mac.getInstance(key.getAlgorithm());
-    mac.init(key);
-    return mac.doFinal(text.getBytes(UTF_8));
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import dev.trivet.client.BlobSource;
 import dev.trivet.client.Blobs;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.CreateUpload;
@@ -12,7 +13,6 @@ import dev.trivet.proto.blobs.ObjectAttributes;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.transfer.FileUpload;
-import dev.trivet.transfer.Hashes;
 import dev.trivet.transfer.ResumableUpload;
 import java.io.IOException;
 import java.security.DigestInputStream;
@@ -108,7 +108,7 @@ final class ContentCopy {
       }
     }
     Manifest stored =
-        putIfMatching(Hashes.md5Of(report.counting(object.range(0, sizeBytes))), step);
+        putIfMatching(Digests.md5Hex(report.counting(object.range(0, sizeBytes)).open()), step);
     if (stored == null) {
       throw new IOException(UNSTABLE);
     }
@@ -163,23 +163,23 @@ final class ContentCopy {
 
   /** Compares the stored parts with the source, and returns the MD5 of the whole content. */
   private String readAgain(List<Part> parts, ResumableUpload upload) throws IOException {
-    MessageDigest whole = Hashes.md5();
+    MessageDigest whole = Digests.md5();
     long offset = 0;
     for (Part part : parts) {
       BlobSource range = report.counting(object.range(offset, part.getSizeBytes()));
       require(
-          Hashes.md5Of(() -> new DigestInputStream(range.open(), whole)).equals(part.getEtag()),
+          Digests.md5Hex(new DigestInputStream(range.open(), whole)).equals(part.getEtag()),
           upload,
           UNSTABLE);
       offset += part.getSizeBytes();
     }
-    return Hashes.hex(whole);
+    return Digests.hex(whole);
   }
 
   private static String multipartEtag(List<Part> parts) {
-    MessageDigest md5 = Hashes.md5();
+    MessageDigest md5 = Digests.md5();
     parts.forEach(part -> md5.update(HexFormat.of().parseHex(part.getEtag())));
-    return Hashes.hex(md5) + "-" + parts.size();
+    return Digests.hex(md5) + "-" + parts.size();
   }
 
   /** Parts that fail verification must not be resumed. */

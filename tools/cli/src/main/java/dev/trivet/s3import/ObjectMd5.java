@@ -1,8 +1,8 @@
 package dev.trivet.s3import;
 
 import dev.trivet.client.BlobSource;
+import dev.trivet.common.Digests;
 import dev.trivet.proto.blobs.Part;
-import dev.trivet.transfer.Hashes;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ final class ObjectMd5 {
   private volatile @Nullable Reading last;
 
   ObjectMd5(boolean isWanted) {
-    ended = isWanted ? Hashes.md5() : null;
+    ended = isWanted ? Digests.md5() : null;
   }
 
   /** The next part's content. It may be opened again, as for a retry. */
@@ -31,7 +31,7 @@ final class ObjectMd5 {
       return content;
     }
     return () -> {
-      Reading reading = new Reading(copyOf(before), Hashes.md5());
+      Reading reading = new Reading(copyOf(before), Digests.md5());
       last = reading;
       return new DigestInputStream(
           new DigestInputStream(content.open(), reading.whole()), reading.part());
@@ -42,14 +42,14 @@ final class ObjectMd5 {
     Reading reading = last;
     last = null;
     ended =
-        reading != null && Hashes.hex(reading.part()).equals(stored.getEtag())
+        reading != null && Digests.hex(reading.part()).equals(stored.getEtag())
             ? reading.whole()
             : null;
   }
 
   /** Whether the stored parts are known to have this MD5 together. */
   boolean matches(String md5) {
-    return ended != null && Hashes.hex(copyOf(ended)).equals(md5);
+    return ended != null && Digests.hex(copyOf(ended)).equals(md5);
   }
 
   private static MessageDigest copyOf(MessageDigest digest) {

@@ -9,7 +9,7 @@ import dev.trivet.backup.storage.S3Request;
 import dev.trivet.backup.storage.S3Response;
 import dev.trivet.backup.storage.S3Transport;
 import dev.trivet.backup.storage.S3Xml;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import java.io.ByteArrayInputStream;
@@ -172,7 +172,7 @@ public final class S3Source implements AutoCloseable {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
-      byte[] pem = InputText.trim(InputText.read(authorities)).getBytes(UTF_8);
+      byte[] pem = TextInput.read(authorities).strip().getBytes(UTF_8);
       for (Certificate each :
           CertificateFactory.getInstance("X.509")
               .generateCertificates(new ByteArrayInputStream(pem))) {

@@ -4,6 +4,7 @@ import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.BlobSource;
 import dev.trivet.client.Blobs;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.PutBlobHeader;
@@ -50,7 +51,7 @@ public final class FileUpload {
   private final List<Part> parts = new ArrayList<>();
 
   /** Covers the bytes of {@code parts} between calls of {@link #addPart}. */
-  private MessageDigest sha256 = Hashes.sha256();
+  private MessageDigest sha256 = Digests.sha256();
 
   /**
    * @param header the bucket, the key and the content type
@@ -150,13 +151,13 @@ public final class FileUpload {
     MessageDigest before = sha256;
     BlobSource hashed =
         () -> {
-          sha256 = Hashes.copy(before);
+          sha256 = Digests.copy(before);
           return new DigestInputStream(content.open(), sha256);
         };
     int number = parts.size() + 1;
     Part earlier = upload.earlier(number);
     parts.add(
-        earlier != null && earlier.getEtag().equals(Hashes.md5Of(hashed))
+        earlier != null && earlier.getEtag().equals(Digests.md5Hex(hashed.open()))
             ? earlier
             : upload.put(number, hashed));
   }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.trivet.client.BlobSource;
 import dev.trivet.client.Blobs;
 import dev.trivet.client.objects.MultipartUploads;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.CreateUpload;
@@ -51,7 +52,7 @@ public final class ResumableUpload {
    * @param identity changes whenever the content, its attributes or its division into parts do
    */
   public static ResumableUpload open(Blobs blobs, CreateUpload request, String identity) {
-    String token = HexFormat.of().formatHex(Hashes.sha256().digest(identity.getBytes(UTF_8)));
+    String token = HexFormat.of().formatHex(Digests.sha256().digest(identity.getBytes(UTF_8)));
     List<Upload> others = resumableUploads(blobs, request);
     for (Upload upload : others) {
       if (upload.getResumeToken().equals(token)) {

@@ -11,8 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class SettingsTest {
   private final CommandUse use = new CommandUse();
@@ -50,12 +48,11 @@ final class SettingsTest {
   }
 
   @Test
-  void aKeyThatIsNothingNamesTheNearest() throws IOException {
+  void aKeyThatIsNothingIsRejected() throws IOException {
     int code = use.run(Map.of(), "version", "--config=" + write("endpoint = a:1"));
 
     assertThat(code).isEqualTo(2);
-    assertThat(use.errors().getFirst())
-        .endsWith("sets the unknown key 'endpoint'; did you mean 'endpoints'?");
+    assertThat(use.errors().getFirst()).contains("sets the unknown key 'endpoint'");
   }
 
   @Test
@@ -66,11 +63,11 @@ final class SettingsTest {
   }
 
   @Test
-  void aVariableThatIsNothingNamesTheNearest() {
+  void aVariableThatIsNothingIsRejected() {
     int code = use.run(Map.of("TRIVET_ENDPOINT", "a:1"), "version");
 
     assertThat(code).isEqualTo(2);
-    assertThat(use.errors().getFirst()).endsWith("did you mean TRIVET_ENDPOINTS?");
+    assertThat(use.errors().getFirst()).contains("unknown variable TRIVET_ENDPOINT;");
   }
 
   @Test
@@ -108,10 +105,9 @@ final class SettingsTest {
     assertThat(use.errors().get(2)).contains("cannot read the settings in");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0xa0, 0x202f, 0x3000, 0x200b, 0x200e, 0x2060, 0xfeff, 0xad, 0x85})
-  void invisibleCharactersAroundKeysAndValuesAreIgnored(int character) throws IOException {
-    String mark = Character.toString(character);
+  @Test
+  void spacesAroundKeysAndValuesAreIgnored() throws IOException {
+    String mark = " \t";
     Path file = write("~# comment\n~\n~get.limit ~=~ -1~ \n".replace("~", mark));
 
     assertThat(use.run(Map.of("TRIVET_CONFIG", file.toString()), "get", "k")).isEqualTo(2);

@@ -63,7 +63,7 @@ final class TypedInputTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"DOWN, UP", "\uFEFFUP\r", " DOWN ,UP, ", "http://DOWN, HTTP://UP/"})
+  @ValueSource(strings = {"DOWN, UP", "UP\r", " DOWN ,UP, ", "http://DOWN, HTTP://UP/"})
   void theNodeThatIsUpIsReachedHoweverTheEndpointsAreWritten(String form) throws IOException {
     try (Socket down = new Socket()) {
       down.bind(ANY_PORT);
@@ -131,7 +131,8 @@ final class TypedInputTest {
     Path utf16 = Files.writeString(directory.resolve("utf16"), text, UTF_16LE);
 
     assertThat(use.run(PATIENT, "put", "k", "v", "--config=" + utf8)).isZero();
-    assertThat(use.run(PATIENT, "put", "k", "v", "--config=" + utf16)).isZero();
+    assertThat(use.run(PATIENT, "put", "k", "v", "--config=" + utf16)).isEqualTo(2);
+    assertThat(use.errors().getFirst()).endsWith("the content is not UTF-8 text");
   }
 
   @ParameterizedTest
@@ -186,10 +187,10 @@ final class TypedInputTest {
   }
 
   @Test
-  void transactionTextMayHaveAByteOrderMarkAndCarriageReturns() {
-    assertThat(TxnText.parse("\uFEFFmod(\"a\") = \"1\" \r\n\r\nput a 1\r\n"))
+  void transactionTextMayHaveCarriageReturns() {
+    assertThat(TxnText.parse("mod(\"a\") = \"1\" \r\n\r\nput a 1\r\n"))
         .isEqualTo(TxnText.parse("mod(\"a\") = \"1\"\n\nput a 1\n"));
-    assertThat(TxnText.parse("\uFEFF\r\nput a 1\r\n")).isEqualTo(TxnText.parse("\nput a 1\n"));
+    assertThat(TxnText.parse("\r\nput a 1\r\n")).isEqualTo(TxnText.parse("\nput a 1\n"));
   }
 
   private int run(String... arguments) {

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.BlobSource;
+import dev.trivet.common.Digests;
 import dev.trivet.proto.blobs.Part;
-import dev.trivet.transfer.Hashes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -16,24 +16,24 @@ final class ObjectMd5Test {
     ObjectMd5 complete = new ObjectMd5(true);
     ObjectMd5 resumed = new ObjectMd5(true);
 
-    var _ = Hashes.md5Of(complete.observing(source("a")));
+    var _ = Digests.md5Hex(complete.observing(source("a")).open());
     upload(complete, "ab");
     upload(complete, "c");
     resumed.endPart(part("ab"));
     upload(resumed, "c");
 
-    assertThat(complete.matches(Hashes.md5Of(source("abc")))).isTrue();
-    assertThat(resumed.matches(Hashes.md5Of(source("abc")))).isFalse();
-    assertThat(resumed.matches(Hashes.md5Of(source("c")))).isFalse();
+    assertThat(complete.matches(Digests.md5Hex(source("abc").open()))).isTrue();
+    assertThat(resumed.matches(Digests.md5Hex(source("abc").open()))).isFalse();
+    assertThat(resumed.matches(Digests.md5Hex(source("c").open()))).isFalse();
   }
 
   private static void upload(ObjectMd5 whole, String text) throws IOException {
-    var _ = Hashes.md5Of(whole.observing(source(text)));
+    var _ = Digests.md5Hex(whole.observing(source(text)).open());
     whole.endPart(part(text));
   }
 
   private static Part part(String text) throws IOException {
-    return Part.newBuilder().setEtag(Hashes.md5Of(source(text))).build();
+    return Part.newBuilder().setEtag(Digests.md5Hex(source(text).open())).build();
   }
 
   private static BlobSource source(String text) {

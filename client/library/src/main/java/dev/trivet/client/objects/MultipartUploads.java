@@ -7,6 +7,7 @@ import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.client.internal.rpc.Blocking;
 import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.client.internal.rpc.ClientContext;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.CopyPartRequest;
@@ -27,7 +28,6 @@ import dev.trivet.proto.blobs.UploadName;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -102,7 +102,7 @@ public final class MultipartUploads {
   }
 
   private Part send(PartName name, InputStream content) throws IOException {
-    MessageDigest md5 = md5();
+    MessageDigest md5 = Digests.md5();
     try (ByteCall<UploadPartRequest, Part> call =
         new ByteCall<>(context.channel(), ObjectsGrpc.getUploadPartMethod(), STALL_LIMIT)) {
       call.start();
@@ -183,14 +183,6 @@ public final class MultipartUploads {
       parts.addAll(page.getPartsList());
     } while (page.getMore());
     return List.copyOf(parts);
-  }
-
-  private static MessageDigest md5() {
-    try {
-      return MessageDigest.getInstance("MD5");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java platform lacks MD5", e);
-    }
   }
 
   /** Where a part's bytes come from. */

@@ -23,7 +23,7 @@ public final class SnapshotSchedules {
    * @throws TrivetException INVALID_ARGUMENT
    */
   public static SnapshotSchedule parse(String text) {
-    String plain = text.replace("\uFEFF", "").strip().toLowerCase(Locale.ROOT);
+    String plain = text.strip().toLowerCase(Locale.ROOT);
     if (plain.equals("none") || plain.equals("off")) {
       return SnapshotSchedule.getDefaultInstance();
     }

@@ -13,7 +13,7 @@ final class SnapshotSchedulesTest {
       strings = {
         "hourly=24,weekly=4",
         "weekly=4 hourly=24 daily=0",
-        "\uFEFF Hourly = 24, WEEKLY: 4,\r\n"
+        " Hourly = 24, WEEKLY: 4,\r\n"
       })
   void spacesCaseAndOrderDoNotMatter(String text) {
     assertThat(SnapshotSchedules.format(SnapshotSchedules.parse(text)))

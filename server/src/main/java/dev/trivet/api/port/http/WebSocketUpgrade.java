@@ -3,6 +3,7 @@ package dev.trivet.api.port.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.trivet.api.port.limits.InboundLimits;
+import dev.trivet.common.Digests;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
@@ -21,7 +22,6 @@ import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.flow.FlowControlHandler;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
@@ -128,12 +128,8 @@ final class WebSocketUpgrade {
   }
 
   private static String accepted(String key) {
-    try {
-      // By RFC 6455: it proves that the peer supports WebSocket, and protects nothing.
-      MessageDigest digest = MessageDigest.getInstance("SHA-1");
-      return Base64.getEncoder().encodeToString(digest.digest((key + MAGIC).getBytes(ISO_8859_1)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("a JDK has SHA-1", e);
-    }
+    // By RFC 6455: it proves that the peer supports WebSocket, and protects nothing.
+    MessageDigest digest = Digests.sha1();
+    return Base64.getEncoder().encodeToString(digest.digest((key + MAGIC).getBytes(ISO_8859_1)));
   }
 }

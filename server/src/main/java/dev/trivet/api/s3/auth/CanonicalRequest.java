@@ -3,6 +3,7 @@ package dev.trivet.api.s3.auth;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Digests;
 import java.net.URLDecoder;
 import java.util.ArrayList;
 import java.util.Comparator;

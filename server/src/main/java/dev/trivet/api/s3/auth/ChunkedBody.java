@@ -2,6 +2,7 @@ package dev.trivet.api.s3.auth;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.trivet.common.Digests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;

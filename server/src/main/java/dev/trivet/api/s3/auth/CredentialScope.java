@@ -2,6 +2,8 @@ package dev.trivet.api.s3.auth;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Digests;
+
 /** The credential of a signature: {@code KEY/yyyyMMdd/REGION/s3/aws4_request}, for any region. */
 record CredentialScope(String accessKeyId, String date, String region) {
   private static final int MAX_CHARS = 256;

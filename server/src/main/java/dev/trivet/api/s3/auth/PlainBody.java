@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.auth;
 
+import dev.trivet.common.Digests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.security.MessageDigest;

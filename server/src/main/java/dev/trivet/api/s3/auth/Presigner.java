@@ -1,6 +1,7 @@
 package dev.trivet.api.s3.auth;
 
 import dev.trivet.api.s3.http.UriText;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import java.net.URI;
 import java.net.URISyntaxException;

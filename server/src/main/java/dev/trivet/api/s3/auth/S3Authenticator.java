@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.auth;
 
+import dev.trivet.common.Digests;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Map;
@@ -123,7 +124,7 @@ public final class S3Authenticator {
       throw S3AuthException.badRequest(
           "InvalidRequest", "Missing required header for this request: x-amz-content-sha256");
     }
-    return Digests.EMPTY_SHA256;
+    return SignatureChain.EMPTY_SHA256;
   }
 
   private Credential requireCredential(CredentialScope scope) {
@@ -140,7 +141,7 @@ public final class S3Authenticator {
     CacheKey cacheKey = new CacheKey(scope, credential.secret());
     byte[] cached = signingKeys.get(cacheKey);
     byte[] key = cached == null ? scope.signingKey(credential.secret()) : cached;
-    if (!Digests.isSignatureOf(signature, key, text)) {
+    if (!SignatureChain.isSignatureOf(signature, key, text)) {
       return null;
     }
     if (cached == null) {

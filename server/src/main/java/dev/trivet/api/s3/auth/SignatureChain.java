@@ -1,5 +1,9 @@
 package dev.trivet.api.s3.auth;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.trivet.common.Digests;
+import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
@@ -7,6 +11,8 @@ import java.util.HexFormat;
  * request's, so chunks cannot be dropped or reordered. Confined to the thread that reads the body.
  */
 final class SignatureChain {
+  static final String EMPTY_SHA256 = Digests.sha256Hex(new byte[0]);
+
   private final byte[] signingKey;
   private final String context;
   private String previous;
@@ -21,7 +27,7 @@ final class SignatureChain {
   }
 
   void verifyChunk(byte[] sha256, String signature) {
-    String hashes = Digests.EMPTY_SHA256 + "\n" + HexFormat.of().formatHex(sha256);
+    String hashes = EMPTY_SHA256 + "\n" + HexFormat.of().formatHex(sha256);
     verify("PAYLOAD", hashes, signature, "a chunk");
   }
 
@@ -31,9 +37,16 @@ final class SignatureChain {
 
   private void verify(String kind, String hashes, String signature, String what) {
     String text = SignatureClaim.ALGORITHM + "-" + kind + "\n" + context + previous + "\n" + hashes;
-    if (!Digests.isSignatureOf(signature, signingKey, text)) {
+    if (!isSignatureOf(signature, signingKey, text)) {
       throw S3AuthException.wrongSignature(what);
     }
     previous = signature;
+  }
+
+  /** Whether {@code signature} is the hexadecimal HMAC of the text. Compares in constant time. */
+  static boolean isSignatureOf(String signature, byte[] key, String text) {
+    return MessageDigest.isEqual(
+        HexFormat.of().formatHex(Digests.hmac(key, text)).getBytes(UTF_8),
+        signature.getBytes(UTF_8));
   }
 }

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.api.s3.auth.SdkSigning.Mode;
 import dev.trivet.api.s3.auth.SdkSigning.Sent;
+import dev.trivet.common.Digests;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.InstantSource;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -57,12 +57,7 @@ final class Envelope {
 
   /** The hash that names a metadata file. */
   ByteString hash(byte[] payload) {
-    try {
-      return ByteString.copyFrom(
-          key == null ? MessageDigest.getInstance("SHA-256").digest(payload) : key.hash(payload));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every JDK has SHA-256", e);
-    }
+    return ByteString.copyFrom(key == null ? Digests.sha256().digest(payload) : key.hash(payload));
   }
 
   /** The format of a frame that {@link #open} has accepted. */

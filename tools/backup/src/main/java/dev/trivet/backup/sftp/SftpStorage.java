@@ -6,7 +6,7 @@ import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.UnresolvedAddressException;
@@ -312,7 +312,6 @@ public final class SftpStorage implements Storage {
           case Throwable e -> Objects.requireNonNullElse(e.getMessage(), "the connection was lost");
         };
     return ErrorCode.REPOSITORY_UNUSABLE.exception(
-        "cannot %s %s/%s: %s".formatted(verb, location, name, PlainMessages.shortLine(reason)),
-        cause);
+        "cannot %s %s/%s: %s".formatted(verb, location, name, FileErrors.shortLine(reason)), cause);
   }
 }

@@ -2,7 +2,7 @@ package dev.trivet.backup.sftp;
 
 import com.google.common.base.Throwables;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.security.KeyPair;
 import java.time.Duration;
@@ -138,7 +138,7 @@ final class SshLogin implements AutoCloseable {
       var _ = session.close(true);
       String problem = problemOf(e);
       if (!problem.isEmpty()) {
-        throw ErrorCode.REPOSITORY_UNUSABLE.exception(PlainMessages.shortLine(problem), e);
+        throw ErrorCode.REPOSITORY_UNUSABLE.exception(FileErrors.shortLine(problem), e);
       }
       IOException failure = e instanceof IOException io ? io : new IOException(e.getMessage(), e);
       boolean isSilent = Throwables.getRootCause(e) instanceof TimeoutException;

@@ -1,6 +1,6 @@
 package dev.trivet.backup.storage;
 
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Set;
@@ -20,7 +20,7 @@ public final class S3Rejection extends IOException {
   private S3Rejection(S3Response response, String code, String message) {
     super(
         "the server responded %d %s %s"
-            .formatted(response.status(), code, PlainMessages.shortLine(message))
+            .formatted(response.status(), code, FileErrors.shortLine(message))
             .strip());
     this.status = response.status();
     this.date = response.date();

@@ -6,7 +6,7 @@ import dev.trivet.backup.format.Retries;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
@@ -188,7 +188,7 @@ public final class S3Storage implements Storage {
     S3Xml root = S3Xml.parse(response.text(MAX_PAGE_BYTES));
     if (root.name().equals("Error")) {
       throw new IOException(
-          PlainMessages.shortLine(
+          FileErrors.shortLine(
               "the server responded " + root.textOf("Code") + " " + root.textOf("Message")));
     }
     boolean isLast = root.has("IsTruncated", "false");

@@ -2,7 +2,7 @@ package dev.trivet.backup.transfer;
 
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupSchedule;
@@ -68,7 +68,7 @@ public final class ScheduleReport {
             .setVerification(
                 BackupVerification.newBuilder()
                     .setLocation(storage.location())
-                    .setError(PlainMessages.shortLine(error)))
+                    .setError(FileErrors.shortLine(error)))
             .build());
   }
 

@@ -7,7 +7,7 @@ import dev.trivet.bench.Stopwatch;
 import dev.trivet.bench.Workspace;
 import dev.trivet.bench.apps.AppRow.Program;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.AppBenchRow;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -68,7 +68,7 @@ public final class AppBench {
       }
     } catch (IOException | UncheckedIOException e) {
       throw ErrorCode.LOCAL_IO.exception(
-          "cannot measure in " + load.mounts() + ": " + PlainMessages.describe(e), e);
+          "cannot measure in " + load.mounts() + ": " + FileErrors.messageOf(e), e);
     }
   }
 
@@ -140,7 +140,7 @@ public final class AppBench {
             application.operate(row, client);
           } catch (IOException e) {
             if (wrong.getAndIncrement() == 0) {
-              firstProblem.set(PlainMessages.describe(e).replaceAll("\\s+", " "));
+              firstProblem.set(FileErrors.messageOf(e).replaceAll("\\s+", " "));
             }
           } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

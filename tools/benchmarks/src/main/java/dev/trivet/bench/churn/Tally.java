@@ -1,6 +1,5 @@
 package dev.trivet.bench.churn;
 
-import dev.trivet.localio.PlainMessages;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
@@ -53,7 +52,7 @@ final class Tally {
   void failed(String why) {
     failures++;
     if (firstFailure.isEmpty()) {
-      firstFailure = PlainMessages.of(why);
+      firstFailure = why;
     }
   }
 

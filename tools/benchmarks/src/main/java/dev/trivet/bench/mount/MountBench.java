@@ -5,7 +5,7 @@ import dev.trivet.bench.Rate;
 import dev.trivet.bench.Stopwatch;
 import dev.trivet.bench.Workspace;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.MountBenchRow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -98,7 +98,7 @@ public final class MountBench {
       } catch (Programs.MissingException e) {
         result.setSkipped(String.valueOf(e.getMessage()));
       } catch (IOException | UncheckedIOException e) {
-        result.setFailed(PlainMessages.describe(e));
+        result.setFailed(FileErrors.messageOf(e));
       }
       report.accept(result.build());
     }

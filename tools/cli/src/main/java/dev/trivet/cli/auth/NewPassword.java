@@ -1,6 +1,6 @@
 package dev.trivet.cli.auth;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import java.io.Console;
@@ -61,7 +61,7 @@ public final class NewPassword {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a password can have at most " + MAX_BYTES + " bytes");
     }
-    return new String(bytes, InputText.charsetOf(bytes)).replace("\uFEFF", "").strip();
+    return SecretText.trim(SecretText.decode(bytes));
   }
 
   private static String prompt(Console console) {

@@ -14,13 +14,13 @@ import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.Durations;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +81,7 @@ public final class RepositoryOptions {
   private volatile Consumer<String> notes = _ -> {};
 
   public boolean isGiven() {
-    return !InputText.trim(location).isEmpty();
+    return !location.strip().isEmpty();
   }
 
   public boolean hasKey() {
@@ -95,7 +95,7 @@ public final class RepositoryOptions {
 
   /** The caller closes it. */
   public Storage storage(S3KeyOptions accessKey) {
-    String text = InputText.trim(location);
+    String text = location.strip();
     if (SftpLocation.isUrl(text)) {
       return new SftpStorage(
           SftpLocation.parse(text), ssh.credentials(), note -> notes.accept(note));
@@ -142,7 +142,7 @@ public final class RepositoryOptions {
   }
 
   private URI endpointUri() {
-    String text = InputText.trim(endpoint);
+    String text = endpoint.strip();
     String problem =
         "an s3:// repository needs --repo-endpoint http[s]://HOST[:PORT], got '" + text + "'";
     try {
@@ -160,7 +160,7 @@ public final class RepositoryOptions {
 
   /** Passes these options on to a command that runs on another machine. */
   public ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
-    String text = InputText.trim(location);
+    String text = location.strip();
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(
         List.of("--repo=" + text, "--repo-bandwidth=" + bandwidth, "--repo-lock-wait=" + lockWait));
@@ -202,16 +202,14 @@ public final class RepositoryOptions {
   private static String passphrase(Path file) {
     byte[] bytes;
     try {
-      bytes = InputText.bytesOf(file);
+      bytes = TextInput.bytesOf(file);
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read --repo-key-file " + file + ": " + FileErrors.reason(e), e);
     }
     String passphrase;
     try {
-      passphrase =
-          InputText.trim(
-              InputText.charsetOf(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+      passphrase = SecretText.trim(SecretText.decode(bytes));
     } catch (CharacterCodingException _) {
       passphrase = HexFormat.of().formatHex(bytes);
     }

@@ -1,7 +1,6 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.repository.Retention;
-import dev.trivet.cli.options.TypedValues;
 import dev.trivet.cli.settings.CommandScoped;
 import dev.trivet.errors.ErrorCode;
 import java.util.List;
@@ -19,28 +18,24 @@ public final class RetentionOptions implements CommandScoped {
 
   @Option(
       names = "--keep-hourly",
-      converter = TypedValues.Hours.class,
       paramLabel = "N",
       description = "Keep one backup for each of N hours.")
   private @Nullable Integer hourly;
 
   @Option(
       names = "--keep-daily",
-      converter = TypedValues.Days.class,
       paramLabel = "N",
       description = "Keep one backup for each of N days.")
   private @Nullable Integer daily;
 
   @Option(
       names = "--keep-weekly",
-      converter = TypedValues.Weeks.class,
       paramLabel = "N",
       description = "Keep one backup for each of N weeks.")
   private @Nullable Integer weekly;
 
   @Option(
       names = "--keep-monthly",
-      converter = TypedValues.Months.class,
       paramLabel = "N",
       description = "Keep one backup for each of N months.")
   private @Nullable Integer monthly;

@@ -8,7 +8,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupVerification;
 import java.time.Duration;
@@ -72,7 +72,7 @@ final class ScheduledChecks {
               new Verifier(Repository.open(storage, repo.options(progress)), Verifier.Mode.FULL)
                   .verify(List.of()));
     } catch (TrivetException e) {
-      error = PlainMessages.describe(e);
+      error = FileErrors.messageOf(e);
     }
     output.hint(
         error.isEmpty() ? "verified: all backups are intact" : "verification FAILED: " + error);

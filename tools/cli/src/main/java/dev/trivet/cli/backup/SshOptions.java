@@ -1,7 +1,7 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.sftp.SshCredentials;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import java.io.IOException;
@@ -59,7 +59,7 @@ final class SshOptions {
 
   private static String read(String option, @Nullable Path file) {
     try {
-      return file == null ? "" : InputText.trim(InputText.read(file));
+      return file == null ? "" : TextInput.read(file).strip();
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read " + option + " " + file + ": " + FileErrors.reason(e), e);

@@ -13,7 +13,7 @@ import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.standby.FollowerReport;
@@ -107,13 +107,12 @@ final class StandbyFollowCommand implements Callable<Integer> {
     try (Storage storage = repo.storage(accessKey);
         var _ = Workers.every(HEARTBEAT, "standby-report", () -> report(standby, _ -> {}))) {
       synchronized (this) {
-        report.setLocation(PlainMessages.shortLine(storage.location()));
+        report.setLocation(FileErrors.shortLine(storage.location()));
       }
       update(client, storage, status);
       report(standby, FollowerReport.Builder::clearError);
     } catch (RuntimeException e) {
-      report(
-          standby, failed -> failed.setError(PlainMessages.shortLine(PlainMessages.describe(e))));
+      report(standby, failed -> failed.setError(FileErrors.shortLine(FileErrors.messageOf(e))));
       throw e;
     }
   }

@@ -1,6 +1,6 @@
 package dev.trivet.cli.doctor;
 
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -79,7 +79,7 @@ public final class MachineChecks {
     } catch (IOException e) {
       return Check.fail(
           subject,
-          "cannot be measured: " + PlainMessages.describe(e),
+          "cannot be measured: " + FileErrors.messageOf(e),
           "specify a writable directory");
     }
   }

@@ -9,7 +9,6 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.monitor.NodeDiagnostics;
 import java.io.IOException;
 import java.net.URI;
@@ -108,7 +107,7 @@ public final class SupportBundle {
             errors.add(url + ": status " + page.statusCode());
           }
         } catch (IOException | IllegalArgumentException e) {
-          errors.add(url + ": " + PlainMessages.describe(e));
+          errors.add(url + ": " + FileErrors.messageOf(e));
         }
       }
     }

@@ -5,7 +5,7 @@ import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.KeyValue;
 import dev.trivet.proto.etcd.ResponseOp;
@@ -85,13 +85,13 @@ public final class TxnCommand implements Callable<Integer> {
       throw ErrorCode.REQUEST_TOO_LARGE.exception(
           "the transaction is over " + LARGEST_BYTES + " bytes");
     }
-    String text = new String(read, InputText.charsetOf(read));
+    String text = TextInput.decode(read);
     if (!isJson) {
       return TxnText.parse(text);
     }
     TxnRequest.Builder request = TxnRequest.newBuilder();
     try {
-      JsonFormat.parser().merge(InputText.withoutByteOrderMark(text), request);
+      JsonFormat.parser().merge(text, request);
     } catch (InvalidProtocolBufferException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception("invalid JSON transaction: " + e.getMessage(), e);
     }

@@ -6,7 +6,6 @@ import dev.trivet.cli.options.LeaseIds;
 import dev.trivet.client.Compares;
 import dev.trivet.client.Operations;
 import dev.trivet.client.Query;
-import dev.trivet.client.internal.input.InputText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.Compare;
@@ -31,7 +30,7 @@ public final class TxnText {
 
   public static TxnRequest parse(String text) {
     List<List<String>> parts = new ArrayList<>(List.of(new ArrayList<>()));
-    for (String line : InputText.withoutByteOrderMark(text).lines().toList()) {
+    for (String line : text.lines().toList()) {
       if (line.isBlank()) {
         parts.add(new ArrayList<>());
       } else {

@@ -1,7 +1,7 @@
 package dev.trivet.cli.objects;
 
+import dev.trivet.common.Digests;
 import dev.trivet.proto.blobs.Manifest;
-import dev.trivet.transfer.Hashes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileVisitResult;
@@ -102,10 +102,10 @@ record LocalTree(Path root) {
       return false;
     }
     if (!object.getSha256().isEmpty()) {
-      return Arrays.equals(digest(file, Hashes.sha256()), object.getSha256().toByteArray());
+      return Arrays.equals(digest(file, Digests.sha256()), object.getSha256().toByteArray());
     }
     if (object.getPartCount() == 0) {
-      return HexFormat.of().formatHex(digest(file, Hashes.md5())).equals(object.getEtag());
+      return HexFormat.of().formatHex(digest(file, Digests.md5())).equals(object.getEtag());
     }
     return Files.getLastModifiedTime(file).toMillis() == object.getModifiedMillis();
   }

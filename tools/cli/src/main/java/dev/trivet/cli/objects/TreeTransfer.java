@@ -9,7 +9,7 @@ import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
-import dev.trivet.localio.PlainMessages;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
@@ -320,7 +320,7 @@ final class TreeTransfer {
   }
 
   private void fail(String name, Exception failure) {
-    String reason = PlainMessages.describe(failure);
+    String reason = FileErrors.messageOf(failure);
     count(counts -> counts.setFailed(counts.getFailed() + 1));
     progress.print(() -> output.hint("failed " + name + ": " + reason));
   }

@@ -3,7 +3,7 @@ package dev.trivet.cli.options;
 import dev.trivet.cli.settings.Settings;
 import dev.trivet.client.Endpoints;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -128,7 +128,7 @@ public final class Connection {
       if (failure.code() == ErrorCode.AUTH_NOT_ENABLED) {
         return "";
       }
-      String trimmed = InputText.trim(password);
+      String trimmed = SecretText.trim(password);
       if (failure.code() == ErrorCode.AUTH_FAILED && !trimmed.equals(password)) {
         return token(client, name, trimmed);
       }

@@ -1,12 +1,12 @@
 package dev.trivet.cli.options;
 
 import dev.trivet.backup.storage.S3Transport;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.s3client.S3Signer;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -76,7 +76,7 @@ public final class S3KeyOptions {
 
   private static String read(Path file) {
     try {
-      return Files.readString(file).replace("\uFEFF", "");
+      return TextInput.read(file);
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read the secret key: " + file + ": " + FileErrors.reason(e), e);

@@ -7,7 +7,6 @@ import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.localio.PlainMessages;
 import dev.trivet.proto.cli.ErrorReport;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -17,7 +16,6 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -70,14 +68,6 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
   @Override
   public int handleParseException(ParameterException exception, String[] arguments) {
     CommandLine commandLine = exception.getCommandLine();
-    Optional<List<String>> repaired = ArgumentRepair.of(exception, List.of(arguments));
-    if (repaired.isPresent()) {
-      return commandLine
-          .getCommandSpec()
-          .root()
-          .commandLine()
-          .execute(repaired.get().toArray(String[]::new));
-    }
     UsageError usage = UsageError.of(exception, List.of(arguments));
     String preset =
         commandLine.getDefaultValueProvider() instanceof Settings settings
@@ -125,7 +115,7 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
     String message =
         error.code() == ErrorCode.INTERNAL
             ? String.valueOf(error.getMessage())
-            : PlainMessages.of(error);
+            : FileErrors.messageOf(error);
     if (!isForPrograms) {
       print(err, message, next);
       return;

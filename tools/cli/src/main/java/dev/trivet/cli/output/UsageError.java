@@ -2,8 +2,7 @@ package dev.trivet.cli.output;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.trivet.cli.settings.Nearest;
-import java.util.Collection;
+import com.google.common.primitives.Primitives;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -30,6 +29,14 @@ record UsageError(String message, String nextStep) {
           "give VOLUME@NAME to 'trivet volume clone' or 'trivet volume export'",
           "trivet volume( snapshot)? (mount|umount|unmount)",
           "see 'trivet mount --help' and 'trivet umount --help'");
+
+  /** Why picocli's own converter rejects a value. */
+  private static final Map<Class<?>, String> PROBLEMS =
+      Map.of(
+          int.class, "is not a whole number, or is out of range",
+          long.class, "is not a whole number, or is out of range",
+          double.class, "is not a number such as 2 or 0.5",
+          boolean.class, "is neither true nor false");
 
   static UsageError of(ParameterException error, List<String> arguments) {
     CommandSpec command = error.getCommandLine().getCommandSpec();
@@ -94,6 +101,10 @@ record UsageError(String message, String nextStep) {
                   .map(each -> each.toString().toLowerCase(Locale.ROOT))
                   .collect(joining(", ")));
     }
+    String problem = PROBLEMS.get(Primitives.unwrap(type));
+    if (problem != null && argument.converters().length == 0) {
+      return "'" + value + "' " + problem;
+    }
     return error.getCause() instanceof TypeConversionException cause
         ? String.valueOf(cause.getMessage())
         : "'" + value + "' is not a valid " + argument.paramLabel();
@@ -109,19 +120,15 @@ record UsageError(String message, String nextStep) {
           hasCommands
               ? "'%s' has no option %s: options go after the whole command"
                   .formatted(command.qualifiedName(), option)
-              : "unknown option " + option + suggestion(option, command.optionsMap().keySet()),
+              : "unknown option " + option + suggestion(error),
           help(command));
     }
     if (!hasCommands) {
       return new UsageError("unexpected argument '" + word + "'; " + usage(command), help(command));
     }
     String typed = command.qualifiedName() + " " + word;
-    String suggestion = suggestion(word, command.subcommands().keySet());
     return new UsageError(
-        "unknown command '%s'%s"
-            .formatted(
-                typed,
-                suggestion.isEmpty() ? "; the commands are " + commands(command) : suggestion),
+        "unknown command '%s'; the commands are %s".formatted(typed, commands(command)),
         ELSEWHERE.entrySet().stream()
             .filter(place -> typed.matches(place.getKey()))
             .map(Map.Entry::getValue)
@@ -129,8 +136,9 @@ record UsageError(String message, String nextStep) {
             .orElse(help(command)));
   }
 
-  private static String suggestion(String word, Collection<String> known) {
-    return Nearest.ifClose(word, known).map(name -> "; did you mean '" + name + "'?").orElse("");
+  private static String suggestion(UnmatchedArgumentException error) {
+    List<String> names = error.getSuggestions();
+    return names.isEmpty() ? "" : "; did you mean " + String.join(" or ", names) + "?";
   }
 
   private static boolean isGiven(OptionSpec option, List<String> arguments) {

@@ -118,13 +118,13 @@ public final class Settings implements IDefaultValueProvider {
     Map<String, String> known = SettingNames.known();
     for (String key : unknownKeys(known)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "%s sets the unknown key '%s'; did you mean '%s'?"
-              .formatted(file.name(), key, Nearest.to(key, known.keySet())));
+          "%s sets the unknown key '%s'; docs/reference/settings.md lists the keys"
+              .formatted(file.name(), key));
     }
     for (String variable : unknownVariables(known)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "the environment sets the unknown variable %s; did you mean %s?"
-              .formatted(variable, Nearest.to(variable, known.values())));
+          "the environment sets the unknown variable %s; docs/reference/settings.md lists the variables"
+              .formatted(variable));
     }
   }
 

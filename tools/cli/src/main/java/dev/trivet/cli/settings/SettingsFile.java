@@ -1,6 +1,6 @@
 package dev.trivet.cli.settings;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
 import java.io.StringReader;
@@ -51,37 +51,15 @@ record SettingsFile(String name, Map<String, String> values) {
   }
 
   /**
-   * A value without the invisible characters that copying leaves around it. Those of a password may
-   * belong to it; the login tries it with and without spaces.
+   * A value without the spaces around it. Those of a password may belong to it; the login tries it
+   * with and without spaces.
    */
   static String trimmed(String key, String value) {
     int colon = value.indexOf(':');
     if (key.equals("user") && colon >= 0) {
-      return InputText.withoutInvisibleEnds(value.substring(0, colon)) + value.substring(colon);
+      return value.substring(0, colon).strip() + value.substring(colon);
     }
-    return key.equals("password") ? value : InputText.withoutInvisibleEnds(value);
-  }
-
-  /** Turns the invisible characters around a line's key into spaces, which the parser skips. */
-  private static String withPlainSpaces(String line) {
-    char[] characters = line.toCharArray();
-    int at = blank(characters, 0);
-    while (at < characters.length
-        && "=:".indexOf(characters[at]) < 0
-        && !InputText.isInvisible(characters[at])) {
-      at++;
-    }
-    var _ = blank(characters, at);
-    return new String(characters);
-  }
-
-  /** Replaces a run of invisible characters, and returns its end. */
-  private static int blank(char[] characters, int from) {
-    int at = from;
-    while (at < characters.length && InputText.isInvisible(characters[at])) {
-      characters[at++] = ' ';
-    }
-    return at;
+    return key.equals("password") ? value : value.strip();
   }
 
   private static SettingsFile read(Path file) {
@@ -98,8 +76,7 @@ record SettingsFile(String name, Map<String, String> values) {
           }
         };
     try {
-      List<String> lines = InputText.read(file).lines().map(SettingsFile::withPlainSpaces).toList();
-      once.load(new StringReader(String.join("\n", lines)));
+      once.load(new StringReader(TextInput.read(file)));
     } catch (IOException | IllegalArgumentException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read the settings in " + file + ": " + e, e);

@@ -2,7 +2,8 @@ package dev.trivet.cli.swarm;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.commands.ScheduledRepository;
@@ -58,7 +59,8 @@ final class RecoveryFiles {
     Path file = first;
     try {
       for (int number = 1; Files.exists(file); number++) {
-        if (scheduled.isEmpty() || InputText.trim(InputText.read(file)).equals(scheduled)) {
+        if (scheduled.isEmpty()
+            || SecretText.trim(SecretText.decode(TextInput.bytesOf(file))).equals(scheduled)) {
           return file;
         }
         file = Path.of(first + "." + number);
@@ -90,7 +92,7 @@ final class RecoveryFiles {
       if (Files.size(path) > MAX_BYTES) {
         throw notRecoveryFile(path);
       }
-      JsonFormat.parser().ignoringUnknownFields().merge(InputText.read(path), file);
+      JsonFormat.parser().ignoringUnknownFields().merge(TextInput.read(path), file);
     } catch (InvalidProtocolBufferException _) {
       // Its message may quote a key.
       throw notRecoveryFile(path);

@@ -1,10 +1,12 @@
 package dev.trivet.cli.webhooks;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.pem.PemFiles;
@@ -39,8 +41,6 @@ import picocli.CommandLine.Parameters;
       "Example: trivet webhook set ops https://ntfy.example.com/my-topic --type ntfy"
     })
 final class WebhookSetCommand implements Callable<Integer> {
-  /** More than a node accepts, so that input which is cut here is rejected there. */
-  private static final int MAX_INPUT_BYTES = 16 << 10;
 
   private static final Duration PLAUSIBLE_PERIOD = Duration.ofSeconds(10);
 
@@ -129,9 +129,7 @@ final class WebhookSetCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception("the URL is empty");
     }
     if (url != null) {
-      request
-          .getTargetBuilder()
-          .setUrl(url.equals("-") ? read("URL", url) : InputText.withoutInvisibleEnds(url));
+      request.getTargetBuilder().setUrl(url.equals("-") ? read("URL", url) : url.strip());
     }
     if (tokenFile != null && removesToken) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --token-file or --no-token, not both");
@@ -188,10 +186,10 @@ final class WebhookSetCommand implements Callable<Integer> {
   /** Reads PEM or DER, and leaves out a private key in the same file. */
   private static String certificates(Path file) {
     try {
-      byte[] bytes = InputText.bytesOf(file);
+      byte[] bytes = TextInput.bytesOf(file);
       String pem =
           CERTIFICATE
-              .matcher(new String(bytes, InputText.charsetOf(bytes)))
+              .matcher(new String(bytes, ISO_8859_1))
               .results()
               .map(block -> block.group() + END_OF_CERTIFICATE)
               .collect(Collectors.joining());
@@ -221,11 +219,7 @@ final class WebhookSetCommand implements Callable<Integer> {
 
   private static String read(String what, String file) {
     try {
-      byte[] bytes =
-          file.equals("-")
-              ? System.in.readNBytes(MAX_INPUT_BYTES)
-              : InputText.bytesOf(Path.of(file));
-      String text = InputText.withoutInvisibleEnds(new String(bytes, InputText.charsetOf(bytes)));
+      String text = TextInput.read(file).strip();
       if (text.isEmpty()) {
         throw ErrorCode.INVALID_ARGUMENT.exception("the " + what + " is empty");
       }

@@ -2,7 +2,7 @@ package dev.trivet.installer.commands;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.ClusterConnection;
@@ -313,7 +313,7 @@ public final class Installation {
       }
       if (before.agent() == null) {
         if (isSecure) {
-          users.addDriver(InputText.trim(contents.getOrDefault(driverName, "")));
+          users.addDriver(SecretText.trim(contents.getOrDefault(driverName, "")));
         }
         progress.change(
             "deploy the volume driver as the stack " + Deployment.DRIVER_STACK,

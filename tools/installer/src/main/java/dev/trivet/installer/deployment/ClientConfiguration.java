@@ -1,6 +1,6 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +98,7 @@ public final class ClientConfiguration {
 
   private static String readIfExists(Path file) {
     try {
-      return Files.exists(file) ? InputText.read(file) : "";
+      return Files.exists(file) ? TextInput.read(file) : "";
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception("cannot read " + file + ": " + e, e);
     }

@@ -1,6 +1,7 @@
 package dev.trivet.installer.deployment;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.pki.CertificateAuthority;
 import dev.trivet.installer.pki.Pem;
@@ -51,7 +52,8 @@ public record Credentials(
             .filter(Objects::nonNull)
             .map(Pem::certificate)
             .toList(),
-        InputText.trim(contents.getOrDefault(Secrets.current(Secrets.ROOT_PASSWORD, secrets), "")));
+        SecretText.trim(
+            contents.getOrDefault(Secrets.current(Secrets.ROOT_PASSWORD, secrets), "")));
   }
 
   /** All names in the nodes' certificates. */
@@ -73,7 +75,7 @@ public record Credentials(
           "the swarm does not hold the CA's key, because the certificates were made by hand; give it with --ca-key FILE");
     }
     try {
-      return new CertificateAuthority(ca, keyFile == null ? caKey : InputText.read(keyFile));
+      return new CertificateAuthority(ca, keyFile == null ? caKey : TextInput.read(keyFile));
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception("cannot read the CA key " + keyFile + ": " + e, e);
     }

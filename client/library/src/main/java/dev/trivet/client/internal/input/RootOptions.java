@@ -24,13 +24,13 @@ public final class RootOptions {
       @Nullable String uid, @Nullable String gid, @Nullable String mode) {
     RootDirectory.Builder root = RootDirectory.newBuilder();
     if (uid != null) {
-      root.setUid(id("uid", InputText.withoutInvisibleEnds(uid)));
+      root.setUid(id("uid", uid.strip()));
     }
     if (gid != null) {
-      root.setGid(id("gid", InputText.withoutInvisibleEnds(gid)));
+      root.setGid(id("gid", gid.strip()));
     }
     if (mode != null) {
-      root.setMode(mode(InputText.withoutInvisibleEnds(mode)));
+      root.setMode(mode(mode.strip()));
     }
     return uid == null && gid == null && mode == null ? null : root.build();
   }

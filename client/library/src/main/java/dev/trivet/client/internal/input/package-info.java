@@ -1,7 +1,4 @@
-/**
- * Removes what editors and shells add to text: byte order marks, carriage returns and surrounding
- * spaces. Not part of the API.
- */
+/** Reads the files and option values that users write. Not part of the API. */
 @NullMarked
 package dev.trivet.client.internal.input;
 

@@ -1,6 +1,6 @@
 package dev.trivet.client.internal.rpc;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.errors.ErrorCode;
 
 /**
@@ -25,7 +25,7 @@ public record Login(String user, String password) {
 
   /** The same user with no byte order mark or white space around the password. */
   Login trimmed() {
-    return new Login(user, InputText.trim(password));
+    return new Login(user, SecretText.trim(password));
   }
 
   boolean isSomebody() {

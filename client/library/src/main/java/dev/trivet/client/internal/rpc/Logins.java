@@ -1,9 +1,11 @@
 package dev.trivet.client.internal.rpc;
 
-import dev.trivet.client.internal.input.InputText;
+import dev.trivet.client.internal.input.SecretText;
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,7 +43,10 @@ public final class Logins {
    */
   public static String readPassword(Path file) {
     try {
-      return InputText.read(file).replaceFirst("\\R\\z", "");
+      return SecretText.decode(TextInput.bytesOf(file)).replaceFirst("\\R\\z", "");
+    } catch (CharacterCodingException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "the password file " + file + " is not UTF-8 text", e);
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the password file " + file + " cannot be read: " + e, e);

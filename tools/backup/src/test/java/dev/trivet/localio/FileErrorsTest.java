@@ -7,10 +7,8 @@ import java.nio.charset.MalformedInputException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-final class PlainMessagesTest {
+final class FileErrorsTest {
   @Test
   void aQuotedCauseIsDescribedAndItsFileIsNamedOnce() {
     assertThat(describe("cannot read /a", new NoSuchFileException("/a")))
@@ -23,22 +21,7 @@ final class PlainMessagesTest {
         .isEqualTo("cannot read /a: Is a directory");
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '"',
-      value = {
-        "UNKNOWN: java.nio.channels.ClosedChannelException | UNKNOWN: closed channel",
-        "x: io.netty.channel.AbstractChannel$AnnotatedConnectException: refused | x: refused",
-        "io.grpc.StatusRuntimeException: java.io.IOException: broken | broken",
-        "no such key: 'java.io.IOException' | no such key: 'java.io.IOException'",
-        "no such volume: com.acme.LastError | no such volume: com.acme.LastError"
-      })
-  void classNamesAreRemovedButNotTheUsersText(String message, String expected) {
-    assertThat(PlainMessages.of(message)).isEqualTo(expected);
-  }
-
   private static String describe(String what, IOException cause) {
-    return PlainMessages.of(new IllegalStateException(what + ": " + cause, cause));
+    return FileErrors.messageOf(new IllegalStateException(what + ": " + cause, cause));
   }
 }
