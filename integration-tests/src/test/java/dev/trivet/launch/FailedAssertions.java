@@ -20,12 +20,14 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Enables assertions in the processes that tests start, and fails the test during which one fails.
- * JUnit finds this class as a service.
+ * Enables assertions in the processes that tests start, and fails the test during which one fails,
+ * or during which a thread dies that a test has started. JUnit finds this class as a service.
  */
 public final class FailedAssertions implements AfterEachCallback, AfterAllCallback {
-  /** Those of the mounts that run in this JVM, on any thread. */
-  private static final Queue<String> LOCK_ORDER_VIOLATIONS = new ConcurrentLinkedQueue<>();
+  /**
+   * Lock order violations on any thread of this JVM, and all failures of the tests' own threads.
+   */
+  private static final Queue<String> THREAD_FAILURES = new ConcurrentLinkedQueue<>();
 
   static {
     Thread.setDefaultUncaughtExceptionHandler(FailedAssertions::report);
@@ -40,9 +42,21 @@ public final class FailedAssertions implements AfterEachCallback, AfterAllCallba
   private static void report(Thread thread, Throwable failure) {
     String trace = Throwables.getStackTraceAsString(failure);
     System.err.print("Exception in thread \"" + thread.getName() + "\" " + trace);
-    if (failure instanceof AssertionError && trace.contains(LockOrder.class.getName())) {
-      LOCK_ORDER_VIOLATIONS.add(trace);
+    if ((failure instanceof AssertionError && trace.contains(LockOrder.class.getName()))
+        || beginsInATest(failure)) {
+      THREAD_FAILURES.add(trace);
     }
+  }
+
+  /** Whether the outermost of the project's frames is a test's. Tests may kill other threads. */
+  private static boolean beginsInATest(Throwable failure) {
+    return List.of(failure.getStackTrace()).reversed().stream()
+        .map(StackTraceElement::getClassName)
+        .filter(name -> name.startsWith("dev.trivet."))
+        .findFirst()
+        .map(name -> FailedAssertions.class.getResource("/" + name.replace('.', '/') + ".class"))
+        .filter(file -> file.toString().matches(".*(/test-classes/|-tests\\.jar!).*"))
+        .isPresent();
   }
 
   @Override
@@ -57,7 +71,7 @@ public final class FailedAssertions implements AfterEachCallback, AfterAllCallba
 
   static void requireNone() throws IOException {
     List<String> failures = new ArrayList<>(CheckedJvms.takeFailures());
-    Stream.generate(LOCK_ORDER_VIOLATIONS::poll).takeWhile(Objects::nonNull).forEach(failures::add);
+    Stream.generate(THREAD_FAILURES::poll).takeWhile(Objects::nonNull).forEach(failures::add);
     assertThat(failures).as("failed assertions in other processes or threads").isEmpty();
   }
 }

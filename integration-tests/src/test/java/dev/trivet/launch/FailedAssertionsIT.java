@@ -55,4 +55,16 @@ final class FailedAssertionsIT {
       LockOrder.newLock(LockRank.RETURNS).lock();
     }
   }
+
+  @Test
+  void aThreadOfATestThatDiesFailsIt() throws InterruptedException {
+    Thread.ofPlatform()
+        .start(
+            () -> {
+              throw new IllegalStateException("the helper's work is missing");
+            })
+        .join();
+
+    assertThatThrownBy(FailedAssertions::requireNone).hasMessageContaining("the helper's work");
+  }
 }

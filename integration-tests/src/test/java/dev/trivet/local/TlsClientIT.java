@@ -35,31 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class TlsClientIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
-  private static final String LOGIN =
-      """
-      import etcd3, grpc, sys
-      from etcd3 import etcdrpc
-      endpoint, ca, key, cert = sys.argv[1:]
-      host, port = endpoint.split(":")
-
-      def client(password):
-          return etcd3.client(host=host, port=int(port), ca_cert=ca, cert_key=key, cert_cert=cert,
-                              timeout=60, user="root", password=password)
-
-      try:
-          client("wrong")
-          raise AssertionError("any password will do")
-      except grpc.RpcError as error:
-          assert "invalid user ID or password" in error.details(), error
-      root = client("p")
-      root.put("python", "1")
-      since = root.get("python")[1].mod_revision
-      events, cancel = root.watch("python", start_revision=since)
-      assert next(events).value == b"1"
-      cancel()
-      root.auth_stub.AuthDisable(etcdrpc.AuthDisableRequest(), 60, metadata=root.metadata)
-      print("authentication is off again")
-      """;
+  private static final String LOGIN = Python.file("python/tls_client/login.py");
 
   private final Path folder;
   private final TestCertificates authority;
@@ -163,8 +139,7 @@ final class TlsClientIT {
   /** Without TLS the module cannot: gRPC for Python sends no token in the clear. */
   @Test
   void pythonsClientLogsInAsAUser() throws Exception {
-    Path interpreter = ForeignProgram.pythonWith("etcd3");
-    Path script = Files.writeString(folder.resolve("login.py"), LOGIN);
+    var _ = ForeignProgram.pythonWith("etcd3");
     try (TrivetClient client = client(authority).connect()) {
       var users = AuthGrpc.newBlockingStub(client.channel());
       var _ =
@@ -178,12 +153,12 @@ final class TlsClientIT {
 
     Process python =
         new ProcessBuilder(
-                interpreter.toString(),
-                script.toString(),
-                cluster.endpoints().getFirst(),
-                authority.authority().toString(),
-                authority.key("client").toString(),
-                authority.certificate("client").toString())
+                Python.command(
+                    LOGIN,
+                    cluster.endpoints().getFirst(),
+                    authority.authority(),
+                    authority.key("client"),
+                    authority.certificate("client")))
             .redirectErrorStream(true)
             .redirectOutput(said.toFile())
             .start();

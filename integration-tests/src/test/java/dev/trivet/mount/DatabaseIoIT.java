@@ -10,6 +10,7 @@ import dev.trivet.client.volumes.MountStates;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.Python;
 import dev.trivet.local.TestClients;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -158,22 +159,10 @@ final class DatabaseIoIT {
     client.volumes().create("ordered", 0, false);
     Path volume = directory.resolve("ordered");
     // One write that is sent inline and one that is uploaded. Their files stay open and unsynced.
-    String program =
-        """
-        import mmap, os, signal, sys
-        os.chdir(sys.argv[1])
-        log = os.open("log", os.O_CREAT | os.O_WRONLY)
-        for name, size in ("small", 16 << 10), ("large", 1 << 20):
-            aligned = mmap.mmap(-1, size)
-            aligned.write(b"p" * size)
-            os.write(os.open(name, os.O_CREAT | os.O_WRONLY | os.O_DIRECT), aligned)
-        os.write(log, b"checkpoint")
-        os.fdatasync(log)
-        os.kill(int(sys.argv[2]), signal.SIGKILL)
-        """;
+    String program = Python.file("python/database_io/direct_writes.py");
     try (MountProcess mount = mount("ordered")) {
       mount.awaitMounted();
-      succeed(run("python3", "-c", program, volume.toString(), Long.toString(mount.pid())));
+      succeed(run(Python.command(program, volume, mount.pid()).toArray(String[]::new)));
     }
     await().atMost(LIMIT).until(() -> MountStates.isAnyLapsed(client.volumes().get("ordered")));
 

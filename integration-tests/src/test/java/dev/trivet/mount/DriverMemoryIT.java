@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.docker.http.UnixHttpClient;
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
+import dev.trivet.local.Python;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,30 +31,7 @@ final class DriverMemoryIT {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   /** On each volume: 4 large files that are read back, 12 synced ones, and 200 new names. */
-  private static final String LOAD =
-      """
-      import os, sys
-      from concurrent.futures import ThreadPoolExecutor
-      data = os.urandom(1 << 20)
-      def large(fd):
-          assert os.write(fd, data) == len(data)
-          os.fsync(fd)
-          os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
-          assert os.pread(fd, len(data), 0) == data
-      def small(fd):
-          os.write(fd, b'x' * 100)
-          os.fsync(fd)
-      def names(root):
-          for n in range(200): os.mkdir(f'{root}/d{n}')
-      jobs = []
-      for root in [entry.path for entry in os.scandir(sys.argv[1]) if entry.name.startswith('v-')]:
-          files = [os.open(f'{root}/f{n}', os.O_CREAT | os.O_RDWR) for n in range(16)]
-          jobs += [(large if n < 4 else small, fd) for n, fd in enumerate(files)] + [(names, root)]
-      print(len(jobs), flush=True)
-      input()
-      with ThreadPoolExecutor(len(jobs)) as pool:
-          for result in [pool.submit(*job) for job in jobs]: result.result()
-      """;
+  private static final String LOAD = Python.file("python/driver_memory/load.py");
 
   @TempDir private Path folder;
 
@@ -74,7 +51,7 @@ final class DriverMemoryIT {
   @Test
   void fiftyBusyVolumesFitInItsContainerThroughAnOutage() throws Exception {
     MountableMachine.require();
-    String python = ForeignProgram.PYTHON.require().toString();
+    List<String> program = Python.command(LOAD, folder + "/mounts");
     try (LocalCluster cluster = LocalCluster.at(folder, 1, List.of());
         Shell shell = new Shell()) {
       cluster.startAll();
@@ -84,7 +61,7 @@ final class DriverMemoryIT {
         call("Create", "v-" + i, "\"Opts\":{\"shared\":\"" + (i % 2 == 0) + "\"}");
         call("Mount", "v-" + i, "\"ID\":\"container\"");
       }
-      Process load = start(new ProcessBuilder(python, "-c", LOAD, folder + "/mounts"));
+      Process load = start(new ProcessBuilder(program));
       assertThat(load.inputReader().readLine()).isEqualTo(String.valueOf(VOLUMES * 17));
 
       long node = cluster.nodes().getFirst().pid();

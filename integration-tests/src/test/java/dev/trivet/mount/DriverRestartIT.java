@@ -11,6 +11,7 @@ import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.Python;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.log.Durability;
@@ -343,20 +344,12 @@ final class DriverRestartIT {
 
   private static Container run(String program, String volume) throws IOException {
     assertThat(call("Mount", volume)).contains(SUCCESS);
-    Process process =
-        start(
-            List.of(
-                "unshare",
-                "--mount",
-                "sh",
-                "-c",
-                "mount --bind \"$1\" \"$2\" && exec \"$3\" \"$4\" \"$5\" \"$2\" 2>&1",
-                "-",
-                mountpoint(volume).toString(),
-                Files.createDirectories(directory.resolve("data")).toString(),
-                ForeignProgram.PYTHON.require().toString(),
-                Path.of("src/test/resources/posix/restart.py").toAbsolutePath().toString(),
-                program));
+    Path data = Files.createDirectories(directory.resolve("data"));
+    List<String> command = new ArrayList<>(List.of("unshare", "--mount", "sh", "-c"));
+    command.add("mount --bind \"$1\" \"$2\" && shift 2 && exec \"$@\" 2>&1");
+    command.addAll(List.of("-", mountpoint(volume).toString(), data.toString()));
+    command.addAll(Python.command(Python.file("posix/restart.py"), program, data));
+    Process process = start(command);
     return new Container(process, process.inputReader(), process.outputWriter());
   }
 

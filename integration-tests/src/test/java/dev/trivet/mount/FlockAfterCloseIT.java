@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -52,16 +53,7 @@ final class FlockAfterCloseIT extends KernelMounts {
                 report(request, afterResponse);
               }
             });
-    contender =
-        startReady(
-            contending,
-            """
-            open('lock', 'w').close()
-            fd = os.open('lock', os.O_RDONLY)
-            print('ready'); input()
-            try: fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB); print('free')
-            except BlockingIOError: print('taken')
-            """);
+    contender = startReady(contending, Python.file("python/flock_after_close/contender.py"));
   }
 
   @Test
@@ -109,12 +101,7 @@ final class FlockAfterCloseIT extends KernelMounts {
 
   @Test
   void aHolderThatKeepsClosingDuplicatesDoesNotKeepTheCallerWaiting() throws Exception {
-    Process holder =
-        startHolder(
-            """
-            os.close(os.dup(fd)); print('closed')
-            while True: os.close(os.dup(fd)); time.sleep(0.05)
-            """);
+    Process holder = startHolder(Python.file("python/flock_after_close/close_duplicates.py"));
 
     closeAndContend(holder);
 
@@ -135,12 +122,7 @@ final class FlockAfterCloseIT extends KernelMounts {
   }
 
   private Process startHolder(String closing) throws IOException {
-    String locking =
-        """
-        fd = os.open('lock', os.O_RDONLY)
-        fcntl.flock(fd, fcntl.LOCK_EX)
-        print('ready'); input()
-        """;
+    String locking = Python.file("python/flock_after_close/holder.py");
     return startReady(holding, locking + closing);
   }
 

@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -21,14 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("system")
 final class KernelCacheIT extends KernelMounts {
   /** Repeats a function, and prints the number of seconds that it has begun. */
-  private static final String REPEAT =
-      """
-      def repeat(action, seconds=1.2):
-          began, calls = time.monotonic(), 0
-          while calls < 100 or time.monotonic() < began + seconds:
-              action(); calls += 1; time.sleep(0.002)
-          print(int(time.monotonic() - began) + 1)
-      """;
+  private static final String REPEAT = Python.file("python/kernel_cache/repeat.py");
 
   private final RequestCounts requests = new RequestCounts();
   private List<Mounted> mounts = List.of();
@@ -38,17 +32,7 @@ final class KernelCacheIT extends KernelMounts {
   void aMissingNameReachesEachMountAtMostOnceASecondUntilItIsCreated(Sharing mode, String linux)
       throws Exception {
     mounts = mountThrice(node.newSharedVolume(mode), linux, requests);
-    String script =
-        """
-        os.mkdir('d')
-        opened = [os.open(f'{mount}/d', os.O_RDONLY) for mount in mounts]
-        look = lambda: [os.access('name', os.F_OK, dir_fd=fd) for fd in opened]
-        look(); print('ready'); input()
-        repeat(look, 2.2); input()
-        look()
-        open('d/name', 'w').close()
-        print(look())
-        """;
+    String script = Python.file("python/kernel_cache/missing_name.py");
     Process program = startOnAll(script);
     requests.clear();
 
@@ -66,23 +50,7 @@ final class KernelCacheIT extends KernelMounts {
   void mountsThatTakeTurnsInCommonDirectoriesWaitForLeasesOnlyAtFirst(Sharing mode, String linux)
       throws Exception {
     mounts = mountThrice(node.newSharedVolume(mode), linux, requests);
-    String script =
-        """
-        for name in 'pages', 'locks': os.mkdir(name)
-        def edit(n):
-            first, second = mounts[n % 3], mounts[(n + 1) % 3]
-            assert not os.path.exists(f'{first}/pages/{n}')
-            os.mkdir(f'{first}/locks/lock')
-            open(f'{second}/pages/new', 'x').close()
-            os.rename(f'{second}/pages/new', f'{second}/pages/{n}')
-            os.rmdir(f'{second}/locks/lock')
-            for mount in mounts:
-                assert os.path.exists(f'{mount}/pages/{n}')
-                assert not os.path.exists(f'{mount}/locks/lock')
-        for n in range(3): edit(n)
-        print('ready'); input()
-        for n in range(3, 18): edit(n)
-        """;
+    String script = Python.file("python/kernel_cache/take_turns.py");
     Process program = startOnAll(script);
     long atFirst = delayedChanges();
 
@@ -110,21 +78,7 @@ final class KernelCacheIT extends KernelMounts {
           }
         };
     mounts = mountThrice(node.newSharedVolume(0), "", gate);
-    String script =
-        """
-        import ctypes
-        libc, AT_FDCWD, RENAME_NOREPLACE = ctypes.CDLL(None, use_errno=True), -100, 1
-        os.mkdir('d'); open('source', 'w').close(); os.listdir(f'{mounts[1]}/d')
-        def win():
-            input()
-            threading.Thread(target=os.mkdir, args=(f'{mounts[1]}/d/name',)).start()
-            while not os.listdir(f'{mounts[2]}/d'): time.sleep(0.005)
-            print('won')
-        threading.Thread(target=win).start()
-        print('ready')
-        libc.renameat2(AT_FDCWD, b'source', AT_FDCWD, b'd/name', RENAME_NOREPLACE)
-        print(os.strerror(ctypes.get_errno()), os.path.isdir('d/name'))
-        """;
+    String script = Python.file("python/kernel_cache/lost_race.py");
     Process program = startOnAll(script);
     try {
       arrived.join();
@@ -141,15 +95,7 @@ final class KernelCacheIT extends KernelMounts {
   @ValueSource(strings = {"6.1", "6.13"})
   void aLookupBringsTheAttributesOfANewFileUnlessTheKernelIsOld(String linux) throws Exception {
     mounts = mountThrice(node.newSharedVolume(0), linux, requests);
-    String script =
-        """
-        for n in range(20): open(str(n), 'w').close()
-        print('ready'); input()
-        for n in range(20): os.stat(f'{mounts[1]}/{n}')
-        print('seen'); input()
-        os.chmod('19', 0o600)
-        print(oct(os.stat(f'{mounts[1]}/19').st_mode))
-        """;
+    String script = Python.file("python/kernel_cache/lookup_attributes.py");
     Process program = startOnAll(script);
     requests.clear();
 
@@ -169,19 +115,7 @@ final class KernelCacheIT extends KernelMounts {
   @ValueSource(booleans = {false, true})
   void theKernelKeepsAFrequentListingUntilItsDirectoryChanges(boolean isShared) throws Exception {
     mount(isShared);
-    String script =
-        """
-        # Like rsync, this restores the directory's time, by which the kernel would notice changes.
-        def create(name): open(name, 'w').close(); os.utime('.', (0, 0))
-        create('old')
-        print('ready'); input()
-        repeat(lambda: os.listdir(mounts[-1])); input()
-        for _ in range(4): os.listdir(mounts[-1]); time.sleep(0.02)
-        held = os.open(mounts[-1], os.O_RDONLY)
-        os.listdir(held)
-        create('new')
-        print(os.listdir(held), os.listdir(mounts[-1]))
-        """;
+    String script = Python.file("python/kernel_cache/frequent_listing.py");
     Process program = startOnAll(script);
     requests.clear();
 
@@ -199,21 +133,7 @@ final class KernelCacheIT extends KernelMounts {
   @Test
   void aListingSkipsNoNameWhileItsReaderRemovesNamesAndOthersListTheDirectory() throws Exception {
     mount(false);
-    String script =
-        """
-        names = [f'{n:0250}' for n in range(190)]
-        for name in names: open(name, 'w').close()
-        def list_often():
-            for _ in range(4): os.listdir(); time.sleep(0.02)
-        list_often()
-        seen = []
-        for entry in os.scandir():
-            seen.append(entry.name)
-            if len(seen) == 10:
-                for name in seen: os.unlink(name)
-                list_often()
-        print(seen == names)
-        """;
+    String script = Python.file("python/kernel_cache/listing_while_removing.py");
 
     assertThat(run(mounts.getFirst(), script)).isEqualTo("True");
   }
@@ -233,21 +153,7 @@ final class KernelCacheIT extends KernelMounts {
   @Test
   void changesOfOtherNamesLeaveNestedMountsAndOpenFilesAlone() throws Exception {
     mount(true);
-    String script =
-        """
-        import ctypes
-        libc = ctypes.CDLL(None)
-        os.mkdir('nested')
-        held, removed = open('held', 'w'), open('removed', 'w').close()
-        CLONE_NEWNS, MS_REC, MS_PRIVATE = 0x20000, 0x4000, 0x40000
-        assert libc.unshare(CLONE_NEWNS) == 0
-        assert libc.mount(None, b'/', None, MS_REC | MS_PRIVATE, None) == 0
-        assert libc.mount(b'test', b'nested', b'tmpfs', 0, None) == 0
-        assert os.path.exists('removed') and not os.path.exists('created')
-        os.rename(f'{mounts[1]}/removed', f'{mounts[1]}/created')
-        print(os.path.exists('removed'), os.path.exists('created'), os.path.exists('held'),
-              os.path.ismount('nested'), os.readlink(f'/proc/self/fd/{held.fileno()}').endswith('held'))
-        """;
+    String script = Python.file("python/kernel_cache/nested_mounts.py");
 
     assertThat(run(mounts.getFirst(), header() + script)).isEqualTo("False True True True True");
   }

@@ -1,10 +1,9 @@
 package dev.trivet.mount;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.io.Resources;
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.FuseReplies;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
@@ -26,77 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("system")
 final class KernelCacheModelIT extends KernelMounts {
-  private static final String PROGRAM =
-      """
-      import random
-      random.seed(seed)
-      NAMES, DIRECTORIES, STEPS = 'abc', ['0', '1'], 20
-
-      def look(path):
-          try:
-              found = os.stat(path)
-              return found.st_mode & 0o777, found.st_size
-          except FileNotFoundError:
-              return None
-
-      def watch(mount):
-          while True:
-              for directory in DIRECTORIES:
-                  for name in NAMES: look(f'{mount}/{directory}/{name}')
-              time.sleep(0.02)
-
-      def require(what, seen, expected):
-          if seen != expected:
-              print(f'outdated {what}: {seen} instead of {expected}')
-              os._exit(0)
-
-      def check(directory, model, held):
-          for mount in mounts:
-              path = f'{mount}/{directory}'
-              if mount in held:
-                  require('listing', os.listdir(held[mount]), sorted(model))
-                  os.close(held.pop(mount))
-              for name in NAMES:
-                  seen = look(f'{path}/{name}')
-                  require('name', seen is None, name not in model)
-                  require('attributes', seen, model.get(name))
-              for _ in range(3):
-                  require('listing', os.listdir(path), sorted(model))
-              if random.random() < 0.5:
-                  held[mount] = os.open(path, os.O_RDONLY)
-                  os.listdir(held[mount])
-
-      def change(path, model):
-          name, other = random.sample(NAMES, 2)
-          file, choice = f'{path}/{name}', random.randrange(5)
-          if name not in model or choice == 0:
-              mode, size = model.get(name, (0o644, 0))
-              with open(file, 'a') as opened: opened.write('x')
-              model[name] = mode, size + 1
-          elif choice < 3:
-              model[name] = 0o600 + random.randrange(64), model[name][1]
-              os.chmod(file, model[name][0])
-          elif choice == 3:
-              os.rename(file, f'{path}/{other}')
-              model[other] = model.pop(name)
-          else:
-              os.unlink(file)
-              del model[name]
-          # Like rsync, this restores the time by which the kernel would notice a changed listing.
-          os.utime(path, (0, 0))
-
-      os.umask(0o022)
-      for directory in DIRECTORIES: os.mkdir(directory)
-      for mount in mounts: threading.Thread(target=watch, args=(mount,), daemon=True).start()
-      for directory in DIRECTORIES:
-          model, held = {}, {}
-          check(directory, model, held)
-          for _ in range(STEPS):
-              change(f'{random.choice(mounts)}/{directory}', model)
-              check(directory, model, held)
-      print('agrees')
-      os._exit(0)
-      """;
+  private static final String PROGRAM = Python.file("python/kernel_cache_model/random_changes.py");
 
   @ParameterizedTest
   @CsvSource({"SHARING_STRICT, 6.1", "SHARING_DELEGATED, ''"})
@@ -118,7 +47,7 @@ final class KernelCacheModelIT extends KernelMounts {
     String settings =
         "seed, steps, local = %d, 150, '%s'\n"
             .formatted(Seeds.first(), Files.createDirectory(folder.resolve("local")));
-    String program = Resources.toString(Resources.getResource("posix/compare.py"), UTF_8);
+    String program = Python.file("posix/compare.py");
 
     assertThat(run(mounts.getFirst(), pathsOf(mounts) + settings + program))
         .as("seed %d", Seeds.first())

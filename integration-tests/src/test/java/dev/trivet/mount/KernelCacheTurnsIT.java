@@ -1,10 +1,9 @@
 package dev.trivet.mount;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.io.Resources;
 import com.google.common.util.concurrent.Uninterruptibles;
+import dev.trivet.local.Python;
 import dev.trivet.mount.caches.ChangedName;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -51,7 +50,7 @@ final class KernelCacheTurnsIT extends KernelMounts {
                     first + SEEDS,
                     Files.createDirectory(folder.resolve("local")),
                     hasLinux(6, 16) ? 0 : 1)
-            + Resources.toString(Resources.getResource("posix/turns.py"), UTF_8);
+            + Python.file("posix/turns.py");
     List<Mounted> mounts =
         mountFilled(mode, program + "for seed in seeds: fill(str(seed), seed)", gate);
     isRacing.set(true);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.archive.VolumeExport;
 import dev.trivet.archive.VolumeImport;
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -25,36 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Id-mapped mounts, overlayfs, birth times and the root's owner, through the kernel. */
 @Tag("system")
 final class KernelFeaturesIT extends KernelMounts {
-  private static final String PRELUDE =
-      """
-      import ctypes, errno, struct, subprocess
-      libc = ctypes.CDLL(None, use_errno=True)
-      def sh(command):
-          return subprocess.check_output(command, shell=True, text=True, stderr=subprocess.STDOUT).strip()
-      def whiteout(old, new, flags=0):
-          failed = libc.renameat2(-100, old, -100, new, 4 | flags)
-          return errno.errorcode[ctypes.get_errno()] if failed else 'ok'
-      """;
+  private static final String PRELUDE = Python.file("python/kernel_features/helpers.py");
 
   @Test
   void anIdMappedMountStoresTheIdsOfItsUserNamespace() throws Exception {
-    String script =
-        """
-        pod = subprocess.Popen(['unshare', '-U', 'sh', '-c', 'echo; read x'], stdin=-1, stdout=-1, cwd='/')
-        pod.stdout.readline()
-        for name in 'uid_map', 'gid_map':
-            with open(f'/proc/{pod.pid}/{name}', 'w') as file: file.write('0 100000 65536')
-        OPEN_TREE, MOUNT_SETATTR, IDMAP, EMPTY_PATH = 428, 442, 0x100000, 0x1000
-        tree = libc.syscall(OPEN_TREE, -100, b'.', 1)
-        change = struct.pack('4Q', IDMAP, 0, 0, os.open(f'/proc/{pod.pid}/ns/user', os.O_RDONLY))
-        if libc.syscall(MOUNT_SETATTR, tree, b'', EMPTY_PATH, change, ctypes.c_size_t(32)):
-            print('unsupported'); sys.exit()
-        os.chmod('.', 0o777); os.setegid(100008); os.seteuid(100007)
-        os.mkdir('d', dir_fd=tree); os.symlink('d', 'l', dir_fd=tree)
-        os.close(os.open('f', os.O_CREAT, dir_fd=tree))
-        for place in None, tree:
-            print({os.lstat(name, dir_fd=place)[4:6] for name in 'dlf'})
-        """;
+    String script = Python.file("python/kernel_features/id_mapping.py");
 
     assertThat(run(mount(newVolume()), PRELUDE + script))
         .isEqualTo(hasLinux(6, 12) ? "{(7, 8)}\n{(100007, 100008)}" : "unsupported");
@@ -64,23 +40,11 @@ final class KernelFeaturesIT extends KernelMounts {
   @ValueSource(booleans = {false, true})
   void aVolumeIsTheUpperLayerOfAnOverlay(boolean isShared) throws Exception {
     String volume = isShared ? node.newSharedVolume(0) : newVolume();
-    String overlay =
-        PRELUDE
-            + """
-            def merged(command):
-                layers = 'lowerdir=lower,upperdir=upper,workdir=work'
-                print(sh(f"unshare -m sh -ec 'mount -t overlay o -o {layers} merged; cd merged; {command}'"))
-            """;
+    String overlay = PRELUDE + Python.file("python/kernel_features/overlay.py");
     Mounted first = mount(volume);
     Mounted second = isShared ? mount(volume) : first;
 
-    run(
-        first,
-        overlay
-            + """
-            sh('mkdir -p lower/d upper work merged; echo one >lower/a; touch lower/gone lower/d/x')
-            merged('mv a b; echo two >>b; rm -r gone d; mkdir d')
-            """);
+    run(first, overlay + Python.file("python/kernel_features/change_overlay.py"));
     first.mount().close();
 
     assertThat(run(isShared ? second : mount(volume), overlay + "merged('echo $(find * ; cat b)')"))
@@ -95,11 +59,7 @@ final class KernelFeaturesIT extends KernelMounts {
         isShared ? node.newSharedVolume(2048) : node.newVolume(2048, Durability.DURABILITY_FSYNC);
     Mounted first = mount(volume);
     Mounted second = isShared ? mount(volume) : first;
-    String renames =
-        """
-        sh('touch a b')
-        print(whiteout(b'a', b'b', 1), whiteout(b'a', b'b', 2), whiteout(b'a', b'c'), whiteout(b'b', b'd'))
-        """;
+    String renames = Python.file("python/kernel_features/whiteouts.py");
 
     assertThat(run(first, PRELUDE + renames)).isEqualTo("EEXIST EINVAL ok ENOSPC");
     assertThat(run(second, PRELUDE + "print(sh('stat -c %n:%.1A%t%T *').split())"))
@@ -112,19 +72,7 @@ final class KernelFeaturesIT extends KernelMounts {
     String describe = PRELUDE + "print(sh('stat -c %n,%f,%t,%T,%.9W . *'))";
     Mounted first = mount(volume);
     String hasBirthTime =
-        run(
-            first,
-            PRELUDE
-                + """
-                os.mknod('a')
-                born, changed = sh('stat -c "%.9W %.9Z" a').split()
-                sh('echo text >a; touch -d 2001-01-01 a; chown 5:6 a; mkdir d; mknod n b 259 70000')
-                assert whiteout(b'a', b'b') == 'ok'
-                assert sh('stat -c %.9W b') == born
-                fields = 'stat --cached=never -c "%i %f %h %u %g %s %b %o %t %T %.9X %.9Y %.9Z'
-                assert sh(fields + '" *') == sh(fields + '/%W" * | cut -d/ -f1')
-                print(born == changed)
-                """);
+        run(first, PRELUDE + Python.file("python/kernel_features/birth_times.py"));
     String expected = run(first, describe);
     first.mount().close();
 
@@ -158,16 +106,7 @@ final class KernelFeaturesIT extends KernelMounts {
             }
           }
         };
-    String script =
-        """
-        os.mknod('f')
-        out = ctypes.create_string_buffer(256)
-        began = time.monotonic()
-        for _ in range(2000):
-            assert libc.statx(-100, b'f', 0, 0xfff, out) == 0
-            os.stat('f')
-        print(int(time.monotonic() - began))
-        """;
+    String script = Python.file("python/kernel_features/cached_birth_time.py");
 
     int seconds = Integer.parseInt(run(mount(newVolume(), counter), PRELUDE + script));
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.posix.FileSystemSource;
 import dev.trivet.files.session.VolumeSession;
-import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.mount.caches.KernelVersion;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.mount.resume.RequestObserver;
@@ -30,9 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class KernelMounts {
   private static final Duration LONG_TTL = Duration.ofMinutes(10);
-
-  /** The exit code of a program one of whose threads has died. */
-  private static final int THREAD_DIED = 99;
 
   static InProcessNode node;
 
@@ -88,7 +85,7 @@ abstract class KernelMounts {
 
   /** Reports each such program only once. */
   boolean hasThreadDied() {
-    return programs.removeIf(each -> !each.isAlive() && each.exitValue() == THREAD_DIED);
+    return programs.removeIf(each -> !each.isAlive() && each.exitValue() == Python.THREAD_DIED);
   }
 
   Mounted mount(String volume) throws IOException {
@@ -178,17 +175,9 @@ abstract class KernelMounts {
 
   /** Starts a Python program in the mount's directory. */
   Process start(Mounted mounted, String script) throws IOException {
-    // Python would only print the error of a thread.
-    String header =
-        """
-        import fcntl, mmap, os, sys, threading, time
-        threading.excepthook = lambda error: (threading.__excepthook__(error), os._exit(%d))
-        os.chdir(sys.argv[1])
-        """
-            .formatted(THREAD_DIED);
-    String python = ForeignProgram.PYTHON.require().toString();
     programs.add(
-        new ProcessBuilder(python, "-u", "-c", header + script, mounted.directory().toString())
+        new ProcessBuilder(
+                Python.command(Python.file("python/on_mount.py") + script, mounted.directory()))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start());
     return programs.getLast();

@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.volumes.MountStates;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.NodeProcess;
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.api.CloseSessionRequest;
 import dev.trivet.proto.api.CreateVolumeRequest;
@@ -244,21 +244,11 @@ final class LostMountIT extends MountedVolumes {
 
   @Test
   void killedProcessesEndWhileTheClusterIsUnreachableAndTheirWritesAreKept() throws Exception {
-    String python = ForeignProgram.PYTHON.require().toString();
     try (VolumeMount mount = VolumeMount.open(client, volume, directory, "test", SHORT_LIFE);
         Shell shell = new Shell()) {
       // More files with unstored bytes than the mount has requests.
-      String script =
-          """
-          import os, sys
-          files = [os.open(f'{sys.argv[1]}/{n}', os.O_CREAT | os.O_WRONLY) for n in range(40)]
-          for file in files: os.write(file, b'ab')
-          print('written', flush=True)
-          input()
-          print('blocking', flush=True)
-          os.mkdir(f'{sys.argv[1]}/other')
-          """;
-      Process user = new ProcessBuilder(python, "-c", script, directory.toString()).start();
+      String script = Python.file("python/lost_mount/unstored_files.py");
+      Process user = new ProcessBuilder(Python.command(script, directory)).start();
       List<String> pids = cluster.nodes().stream().map(node -> "" + node.pid()).toList();
       try (BufferedReader said = user.inputReader()) {
         assertThat(said.readLine()).isEqualTo("written");

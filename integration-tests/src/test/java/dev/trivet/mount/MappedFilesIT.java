@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.volumes.VolumeSnapshots;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Mounts;
 import dev.trivet.proto.backup.BackupsGrpc;
 import dev.trivet.proto.backup.ReadRowsRequest;
@@ -24,27 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("system")
 final class MappedFilesIT extends KernelMounts {
   /** Stores a byte in every other page of 2 MiB. The descriptor is closed first. */
-  private static final String STORE =
-      """
-      import ctypes
-      libc = ctypes.CDLL(None)
-      libc.mmap.restype = ctypes.c_void_p
-      fd = os.open('f', os.O_CREAT | os.O_RDWR)
-      os.ftruncate(fd, 8 << 20)
-      at = libc.mmap(None, ctypes.c_size_t(8 << 20), 3, mmap.MAP_SHARED, fd, ctypes.c_long(0))
-      os.close(fd)
-      def store():
-          for page in range(256): ctypes.memset(at + (1 << 20) + page * 8192, ord('x'), 1)
-      """;
+  private static final String STORE = Python.file("python/mapped_files/store.py");
 
   /** Stores a byte in each of 32 separate pages of 100 files. */
-  private static final String STORE_IN_MANY =
-      """
-      fds = [os.open(str(number), os.O_CREAT | os.O_RDWR) for number in range(100)]
-      for fd in fds: os.ftruncate(fd, 1 << 18)
-      maps = [mmap.mmap(fd, 0) for fd in fds]
-      for each in maps: each[::8192] = b'x' * 32
-      """;
+  private static final String STORE_IN_MANY = Python.file("python/mapped_files/store_in_many.py");
 
   private static final String COUNT = "print(open('f', 'rb').read().count(b'x'))";
 
@@ -78,13 +62,7 @@ final class MappedFilesIT extends KernelMounts {
   @ValueSource(booleans = {false, true})
   void aSearchForDataFindsThemAndStillFindsHoles(boolean isShared) throws Exception {
     Mounted mounted = mount(newVolume(isShared));
-    String search =
-        """
-        fd = os.open('f', os.O_RDONLY)
-        store()
-        last = (1 << 20) + 255 * 8192
-        print(os.lseek(fd, last, os.SEEK_DATA) - last, os.lseek(fd, 0, os.SEEK_HOLE))
-        """;
+    String search = Python.file("python/mapped_files/search.py");
 
     assertThat(run(mounted, STORE + search)).isEqualTo("0 0");
   }
@@ -93,16 +71,7 @@ final class MappedFilesIT extends KernelMounts {
   @Test
   void concurrentSearchesNeverFindAnEmptyRangeOfData() throws Exception {
     Mounted mounted = mount(newVolume(false));
-    String searches =
-        """
-        from concurrent.futures import ThreadPoolExecutor
-        def empty_ranges(number):
-            fd = os.open(str(number), os.O_CREAT | os.O_RDWR)
-            os.pwrite(fd, b'x', 1 << 20)
-            starts = (os.lseek(fd, 0, os.SEEK_DATA) for _ in range(100))
-            return sum(os.lseek(fd, start, os.SEEK_HOLE) == start for start in starts)
-        print(sum(ThreadPoolExecutor(4).map(empty_ranges, range(4))))
-        """;
+    String searches = Python.file("python/mapped_files/concurrent_searches.py");
 
     assertThat(run(mounted, searches)).isEqualTo("0");
   }
@@ -183,13 +152,7 @@ final class MappedFilesIT extends KernelMounts {
   @Test
   void thoseThatExceedTheQuotaAreReportedAsLost() throws Exception {
     Mounted mounted = mount(node.newVolume(1 << 20, Durability.DURABILITY_FSYNC));
-    String script =
-        """
-        fd = os.open('f', os.O_CREAT | os.O_RDWR); os.ftruncate(fd, 4 << 20)
-        try: os.posix_fallocate(fd, 0, 4 << 20)
-        except OSError as e: print(e.strerror)
-        with mmap.mmap(fd, 0) as pages: pages[:] = b'x' * len(pages)
-        """;
+    String script = Python.file("python/mapped_files/exceed_quota.py");
 
     assertThat(run(mounted, script)).isEqualTo("No space left on device");
     mounted.mount().close();
@@ -235,24 +198,7 @@ final class MappedFilesIT extends KernelMounts {
 
   @Test
   void aCopyIntoAMappedPageNeitherLosesAStoreNorIsUndoneByIt() throws Exception {
-    String script =
-        """
-        size, stored, wrong = 1 << 18, mmap.mmap(-1, 4096), 0
-        source = os.open('source', os.O_RDWR | os.O_CREAT); os.write(source, b's' * size)
-        def store():
-          with mmap.mmap(fd, 4096) as page:
-            while not done.is_set() and (count := len(counts)) < 1000:
-              page[count] = 1; counts.append(count); page.flush(); started.set()
-        for n in range(20):
-          fd = os.open(str(n), os.O_RDWR | os.O_CREAT); os.write(fd, b'x' * 4096); os.fsync(fd)
-          started, done, counts = threading.Event(), threading.Event(), []
-          thread = threading.Thread(target=store); thread.start(); started.wait()
-          assert os.copy_file_range(source, fd, size, 0, 1000) == size
-          done.set(); thread.join()
-          os.readv(os.open(str(n), os.O_DIRECT), [stored])
-          wrong += stored[:] != (b'\\1' * len(counts)).ljust(1000, b'x') + b's' * 3096
-        print(wrong)
-        """;
+    String script = Python.file("python/mapped_files/copy_into_page.py");
 
     assertThat(run(mount(newVolume(false)), script)).isEqualTo("0");
   }
@@ -282,24 +228,7 @@ final class MappedFilesIT extends KernelMounts {
   @ValueSource(ints = {0x03, 0x10})
   void aStoreIntoTheSamePageDoesNotUndoAPunchedOrZeroedRange(int mode) throws Exception {
     String script =
-        """
-        import ctypes
-        libc, stored, wrong = ctypes.CDLL(None), mmap.mmap(-1, 4096), 0
-        def store():
-          while not done.is_set():
-            with mmap.mmap(fd, 4096) as page: page[0] = 1; page.flush()
-            started.set()
-        for n in range(40):
-          fd = os.open(str(n), os.O_RDWR | os.O_CREAT); os.write(fd, b'x' * 4096); os.fsync(fd)
-          started, done = threading.Event(), threading.Event()
-          thread = threading.Thread(target=store); thread.start(); started.wait()
-          assert libc.fallocate(fd, %d, ctypes.c_long(1000), ctypes.c_long(1000)) == 0
-          done.set(); thread.join()
-          os.readv(os.open(str(n), os.O_DIRECT), [stored])
-          wrong += stored[:] != b'\\1' + b'x' * 999 + bytes(1000) + b'x' * 2096
-        print(wrong)
-        """
-            .formatted(mode);
+        Python.set("mode", mode) + Python.file("python/mapped_files/store_beside_hole.py");
 
     assertThat(run(mount(newVolume(false)), script)).isEqualTo("0");
   }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.local.TestClients;
 import dev.trivet.mount.kernel.MountOptions;
 import dev.trivet.proto.log.Durability;
@@ -176,8 +177,7 @@ final class PosixFeaturesIT {
   }
 
   private String run(String name) throws Exception {
-    Path cases = Path.of("src/test/resources/posix/cases.py").toAbsolutePath();
-    return execute(ForeignProgram.PYTHON.require().toString(), cases.toString(), name);
+    return execute(Python.command(Python.file("posix/cases.py"), name).toArray(String[]::new));
   }
 
   private String execute(String... command) throws Exception {

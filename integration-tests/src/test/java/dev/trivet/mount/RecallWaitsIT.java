@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileTypes;
@@ -40,15 +41,7 @@ final class RecallWaitsIT extends KernelMounts {
   private static final int CALLERS = 40;
 
   private static final String STAT_ALL =
-      """
-      found = []
-      def look(n): found.append(os.stat(f'held-{n}'))
-      threads = [threading.Thread(target=look, args=(n,)) for n in range(%d)]
-      for each in threads: each.start()
-      for each in threads: each.join()
-      print(len(found))
-      """
-          .formatted(CALLERS);
+      Python.set("callers", CALLERS) + Python.file("python/recall_waits/stat_all.py");
 
   /** Not in the root, which the kernel locks for each lookup there. */
   private static final String USE_UNRELATED =
@@ -108,14 +101,7 @@ final class RecallWaitsIT extends KernelMounts {
     long file =
         owner.call(files -> files.make(SharingMount.node("f", FileTypes.REGULAR))).getInode();
     // Such a descriptor is not open on the mount, and a change through it needs no lookup.
-    Process killed =
-        startReady(
-            mounted,
-            """
-            fd = os.open('f', os.O_PATH)
-            print('ready'); input()
-            os.chmod(f'/proc/self/fd/{fd}', 0o777)
-            """);
+    Process killed = startReady(mounted, Python.file("python/recall_waits/killed_change.py"));
     SetAttributes change = SetAttributes.newBuilder().setInode(file).setMode(0600).build();
     while (!owner.owns(file)) {
       owner.run(files -> files.setAttributes(change));

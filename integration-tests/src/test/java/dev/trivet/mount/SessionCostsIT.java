@@ -2,6 +2,7 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.local.Python;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import java.nio.file.Files;
@@ -53,15 +54,7 @@ final class SessionCostsIT extends KernelMounts {
   void aThousandLocksAndUnlocksTakeFewerThanFiftyCommands(String call) throws Exception {
     mountThrice(Sharing.SHARING_DELEGATED);
 
-    takeTurns(
-        """
-        files = {}
-        def turn(path, n):
-            if path not in files: files[path] = os.open(path, os.O_RDWR)
-            fcntl.%1$s(files[path], fcntl.LOCK_EX | fcntl.LOCK_NB)
-            fcntl.%1$s(files[path], fcntl.LOCK_UN)
-        """
-            .formatted(call));
+    takeTurns(Python.set("call", call) + Python.file("python/session_costs/lock_turn.py"));
 
     assertThat(commands()).isLessThan(50);
     assertThat(count(FaultyChannel::calls, Set.of("RequestLocks"))).isGreaterThan(1900);
@@ -74,17 +67,7 @@ final class SessionCostsIT extends KernelMounts {
       throws Exception {
     mountThrice(sharing);
 
-    takeTurns(
-        """
-        def turn(path, n):
-            fd = os.open(path, os.O_RDWR | os.O_CREAT)
-            fcntl.flock(fd, fcntl.LOCK_EX)
-            assert int(os.pread(fd, os.fstat(fd).st_size, 0)) == n
-            text = b'%d' % (n + 1) + b' ' * (n % 7)
-            os.pwrite(fd, text, 0)
-            os.ftruncate(fd, len(text))
-            os.close(fd)
-        """);
+    takeTurns(Python.file("python/session_costs/update_turn.py"));
 
     assertThat(commands()).isLessThan(1200);
     assertThat(count(FaultyChannel::calls, Set.of("ReadFile", "ReadShared"))).isLessThan(100);

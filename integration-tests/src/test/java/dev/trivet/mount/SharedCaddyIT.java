@@ -1,10 +1,9 @@
 package dev.trivet.mount;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.io.Resources;
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.mount.resume.RequestObserver;
 import dev.trivet.proto.log.Sharing;
 import java.util.List;
@@ -26,7 +25,7 @@ final class SharedCaddyIT extends KernelMounts {
                 ForeignProgram.PEBBLE.require(),
                 ForeignProgram.OPENSSL.require(),
                 folder);
-    String program = Resources.toString(Resources.getResource("posix/caddies.py"), UTF_8);
+    String program = Python.file("posix/caddies.py");
     List<Mounted> mounts =
         mountThrice(node.newSharedVolume(Sharing.SHARING_STRICT), "", RequestObserver.NONE);
 

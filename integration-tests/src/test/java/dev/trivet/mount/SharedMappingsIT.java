@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.log.UpdateVolume;
 import java.io.IOException;
@@ -20,14 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("system")
 final class SharedMappingsIT extends KernelMounts {
   /** Runs each line of its input, and prints the value of {@code result} or the error. */
-  private static final String INTERPRETER =
-      """
-      for line in sys.stdin:
-          result = 'ok'
-          try: exec(line)
-          except Exception as error: result = error
-          print(result)
-      """;
+  private static final String INTERPRETER = Python.file("python/shared_mappings/interpreter.py");
 
   private static final String OPEN = "f = os.open('data', os.O_RDWR | os.O_CREAT); ";
   private static final String MAP = OPEN + "m = mmap.mmap(f, 4096); ";
@@ -153,32 +147,11 @@ final class SharedMappingsIT extends KernelMounts {
     Mounted second = hasTwoMounts ? mount(volume) : first;
     String setting = hasLinux(6, 6) ? "" : "mmap_disable=yes";
     String script =
-        """
-        import imaplib
-        imap, other, form, setting = '%s', '%s', '%s', '%s'
-        scratch = os.path.dirname(other)
-        os.chown('.', 65534, 65534)
-        with open(scratch + '/conf', 'w') as conf:
-            print(f'mail_location={form}:~/mail', 'ssl=no', 'log_path=/dev/stderr', f'base_dir={scratch}/run',
-                  'stats_writer_socket_path=', setting, sep='\\n', file=conf)
-        def ok(reply):
-            assert reply[0] == 'OK', reply
-            return reply[1]
-        def login(home):
-            session = imaplib.IMAP4_stream(f'USER=nobody HOME={home} setpriv --reuid 65534 --regid 65534'
-                                           f' --clear-groups {imap} -c {scratch}/conf 2>>{scratch}/log')
-            ok(session.select())
-            return session
-        for _ in range(2):
-            sessions = [login(os.getcwd()), login(other)]
-            for session in sessions * 10:
-                ok(session.append('INBOX', None, None, b'Subject: s\\r\\n\\r\\nbody\\r\\n'))
-            for session in sessions: session.logout()
-        session = login(other)
-        print(len(ok(session.fetch('1:*', '(ENVELOPE)'))))
-        session.logout()
-        """
-            .formatted(ForeignProgram.DOVECOT_IMAP.require(), second.directory(), format, setting);
+        Python.set("imap", ForeignProgram.DOVECOT_IMAP.require())
+            + Python.set("other", second.directory())
+            + Python.set("form", format)
+            + Python.set("setting", setting)
+            + Python.file("python/shared_mappings/dovecot.py");
 
     String mails = run(first, script);
 

@@ -3,6 +3,7 @@ package dev.trivet.mount;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.posix.FileTypes;
@@ -76,22 +77,7 @@ final class SharedRacesIT extends KernelMounts {
   void appendsOnAllThreadsDoNotWaitForTheReadsBehindThem() throws Exception {
     Pair mounts = mountTwice();
     String script =
-        """
-        logs = []
-        for n in range(%d):
-            writer = os.open(f'log{n}', os.O_CREAT | os.O_WRONLY | os.O_APPEND)
-            os.write(writer, b'old')
-            logs.append((writer, os.open(f'log{n}', os.O_RDONLY)))
-        print('ready'); input()
-        threads = [threading.Thread(target=os.write, args=(fd, b'new')) for fd, _ in logs]
-        for thread in threads: thread.start()
-        input()
-        for _, fd in logs: os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_WILLNEED)
-        print('reading')
-        for thread in threads: thread.join()
-        print({os.pread(fd, 9, 0) for _, fd in logs})
-        """
-            .formatted(THREADS);
+        Python.set("count", THREADS) + Python.file("python/shared_races/appends_and_reads.py");
     Process program = startReady(mounts.gated(), script);
     try {
       gate.hold(Opcode.WRITE);
@@ -116,12 +102,7 @@ final class SharedRacesIT extends KernelMounts {
     var _ = run(mounts.other(), "os.mkdir('d', 0o755)");
     String first = opcode == Opcode.LOOKUP ? "os.open('d', os.O_PATH)" : "os.listdir()";
     String script =
-        """
-        print('ready'); input()
-        %s
-        print(oct(os.stat('d').st_mode & 0o777))
-        """
-            .formatted(first);
+        Python.set("first", first) + Python.file("python/shared_races/first_attributes.py");
     Process program = startReady(mounts.gated(), script);
     try {
       gate.hold(opcode);
@@ -190,14 +171,7 @@ final class SharedRacesIT extends KernelMounts {
     Mounted other = mount(volume);
     var _ = run(other, "open('f', 'w').write('old')");
     InterleavedDrops drops = new InterleavedDrops();
-    String script =
-        """
-        fd = os.open('f', os.O_WRONLY | os.O_APPEND)
-        print('ready'); input()
-        fcntl.flock(fd, fcntl.LOCK_EX)
-        os.write(fd, b'own')
-        print(os.lseek(fd, 0, os.SEEK_CUR))
-        """;
+    String script = Python.file("python/shared_races/size_under_lock.py");
     Process program = startReady(mount(volume, drops), script);
     try {
       var _ = run(other, "open('f', 'a').write('new')");

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.Python;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import java.io.BufferedReader;
@@ -267,9 +267,7 @@ class SharedVolumeIT {
   /** Runs in the first directory. */
   static Process python(String script, String name, Path... arguments) throws IOException {
     List<String> line = new ArrayList<>(List.of("env", "--chdir=" + arguments[0]));
-    line.add(ForeignProgram.PYTHON.require().toString());
-    line.add(Path.of("src/test/resources/posix", script).toAbsolutePath().toString());
-    line.add(name);
+    line.addAll(Python.command(Python.file("posix/" + script), name));
     Stream.of(arguments).forEach(each -> line.add(each.toString()));
     return new ProcessBuilder(line).redirectErrorStream(true).start();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.resume.RequestObserver;
@@ -40,12 +41,7 @@ final class WaitingMountIT extends KernelMounts {
     Mounted mounted = mount(newVolume(), blocking);
     mounted.mount().local().fileSystem().setStuckLimit(Duration.ofSeconds(1));
     try {
-      String script =
-          """
-          for call in (os.mkdir, os.listdir):
-              try: call('d')
-              except OSError as e: print(e.errno in (5, 103, 107))
-          """;
+      String script = Python.file("python/waiting_mount/stuck_calls.py");
 
       assertThat(run(mounted, script)).isEqualTo("True\nTrue");
 
@@ -79,23 +75,7 @@ final class WaitingMountIT extends KernelMounts {
   void aLapsedMountServesNoCachedPageAlthoughAnotherIsHeldOrDirty(boolean isShared)
       throws Exception {
     Mounted mounted = mountWithShortLease(isShared ? node.newSharedVolume(0) : newVolume());
-    String script =
-        """
-        import ctypes
-        fd = os.open('f', os.O_CREAT | os.O_RDWR); os.write(fd, b'x' * (4 << 20)); os.fsync(fd)
-        os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
-        os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
-        pages, cached = mmap.mmap(fd, 0), ctypes.create_string_buffer(1)
-        last = ctypes.c_void_p(ctypes.addressof(ctypes.c_char.from_buffer(pages, 3 << 20)))
-        pages[2 << 20] = 1; os.pread(fd, 1, 3 << 20)
-        is_cached = lambda: ctypes.CDLL(None).mincore(last, 4096, cached) or cached.raw[0] & 1
-        assert is_cached()
-        print('ready'); input()
-        reader = threading.Thread(target=os.pread, args=(fd, 1, 0)); reader.start()
-        while is_cached(): time.sleep(0.02)
-        print('dropped', reader.is_alive())
-        print(os.pread(fd, 1, 2 << 20)[0], os.pread(fd, 1, 3 << 20))
-        """;
+    String script = Python.file("python/waiting_mount/cached_pages.py");
     Process program = startReady(mounted, script);
 
     mounted.channel().rejection = _ -> ErrorCode.NO_LEADER;
@@ -108,14 +88,7 @@ final class WaitingMountIT extends KernelMounts {
 
   @Test
   void stalledVolumesShareTheThreadsOfTheProcessAndDoNotHoldUpAnother() throws Exception {
-    String burst =
-        """
-        def work(fd): os.write(fd, b'x'); os.fsync(fd)
-        files = [os.open(f'f{n}', os.O_CREAT | os.O_WRONLY) for n in range(24)]
-        os.fsync(files[-1])
-        print('ready'); input()
-        for fd in files: threading.Thread(target=work, args=(fd,)).start()
-        """;
+    String burst = Python.file("python/waiting_mount/burst.py");
     List<Mounted> stalled = new ArrayList<>();
     List<Process> programs = new ArrayList<>();
     long before = readerThreads();

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.proto.accesskeys.AccessKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,8 +39,10 @@ final class ChildProcess {
     return program;
   }
 
-  static String pythonWithBoto3() {
-    return ForeignProgram.pythonWith("boto3").toString();
+  /** The command line of a program that needs boto3. */
+  static String[] withBoto3(String file, Object... arguments) {
+    var _ = ForeignProgram.pythonWith("boto3");
+    return Python.command(Python.file(file), arguments).toArray(String[]::new);
   }
 
   /** Returns all that the program printed. Fails the test if its exit code is not 0. */

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class ReverseProxyIT {
   private static final Path HOW_TO = Path.of("../docs/how-to/s3-proxy.md");
-  private static final Path CLIENT = Path.of("src/test/resources/s3/proxy_client.py");
   private static final Duration LIMIT = Duration.ofMinutes(2);
 
   @TempDir private Path directory;
@@ -36,7 +35,7 @@ final class ReverseProxyIT {
   @Test
   void signedRequestsPassThroughTraefikToTheNodeThatIsUp() throws Exception {
     String traefik = ForeignProgram.TRAEFIK.require().toString();
-    String python = ChildProcess.pythonWithBoto3();
+    String[] program = ChildProcess.withBoto3("s3/proxy_client.py");
     TestCertificates ca = new TestCertificates(directory, "ca").sign("node").sign("proxy");
     try (LocalCluster cluster =
         LocalCluster.at(directory, 1, List.of("-XX:TieredStopAtLevel=1")).withS3()) {
@@ -60,9 +59,7 @@ final class ReverseProxyIT {
               .start();
       try {
         awaitHealthChecks(endpoint, ca);
-        ProcessBuilder client =
-            ChildProcess.s3Client(
-                directory, endpoint, key, python, CLIENT.toAbsolutePath().toString());
+        ProcessBuilder client = ChildProcess.s3Client(directory, endpoint, key, program);
         client.environment().put("AWS_CA_BUNDLE", ca.authority().toString());
         ChildProcess.run(client, directory.resolve("client.log"));
       } finally {

@@ -169,7 +169,7 @@ final class S3ToolsIT {
 
   @Test
   void boto3() throws Exception {
-    run(2, ChildProcess.pythonWithBoto3(), SCRIPTS.resolve("boto3_client.py").toString());
+    run(2, ChildProcess.withBoto3("s3/boto3_client.py"));
   }
 
   @Test
@@ -180,9 +180,8 @@ final class S3ToolsIT {
       s3.createBucket(b -> b.bucket("texts"));
       s3.putObject(b -> b.bucket("texts").key("poem"), RequestBody.fromString("so much depends"));
 
-      assertThat(run(1, ChildProcess.pythonWithBoto3(), file, "poem")).isEqualTo("recorded\n");
-      assertThat(run(2, ChildProcess.pythonWithBoto3(), file, "poem"))
-          .isEqualTo("already recorded\n");
+      assertThat(run(1, ChildProcess.withBoto3(file, "poem"))).isEqualTo("recorded\n");
+      assertThat(run(2, ChildProcess.withBoto3(file, "poem"))).isEqualTo("already recorded\n");
 
       assertThat(s3.getObjectAsBytes(b -> b.bucket("texts").key("sorted/poem")).asUtf8String())
           .isEqualTo("depends much so");

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.MountProcess;
+import dev.trivet.local.Python;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,10 +40,7 @@ final class LockedCounter implements AutoCloseable {
     Path values = directory.resolve("values-" + valueFiles.size());
     ProcessBuilder program =
         new ProcessBuilder(
-                ForeignProgram.PYTHON.require().toString(),
-                "src/test/resources/posix/counter.py",
-                mountpoint.toString(),
-                syncs ? "sync" : "")
+                Python.command(Python.file("posix/counter.py"), mountpoint, syncs ? "sync" : ""))
             .redirectOutput(values.toFile())
             .redirectError(log(name).toFile());
     MountProcess mount =

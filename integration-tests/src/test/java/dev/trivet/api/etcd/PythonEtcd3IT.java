@@ -1,15 +1,12 @@
 package dev.trivet.api.etcd;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.api.ApiCluster;
-import dev.trivet.foreign.ForeignProgram;
-import java.io.InputStream;
+import dev.trivet.local.Python;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -36,14 +33,7 @@ final class PythonEtcd3IT {
 
   @Test
   void pythonsClientFindsWhatItFindsAtEtcd() throws Exception {
-    Path script = folder.resolve("python_etcd3.py");
-    try (InputStream source =
-        requireNonNull(PythonEtcd3IT.class.getResourceAsStream("python_etcd3.py"))) {
-      Files.copy(source, script);
-    }
-    List<String> command = new ArrayList<>();
-    command.add(ForeignProgram.PYTHON.require().toString());
-    command.add(script.toString());
+    List<String> command = Python.command(Python.file("python/etcd3_client/guarantees.py"));
     command.addAll(List.of(cluster.endpoints().split(",")));
 
     Path output = folder.resolve("said");

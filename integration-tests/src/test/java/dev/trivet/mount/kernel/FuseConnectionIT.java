@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.local.Python;
 import dev.trivet.mount.MountableMachine;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -121,23 +121,10 @@ final class FuseConnectionIT {
   @Test
   void controlCInterruptsAProgramOnATerminalWhileTheHandlerIsStalled() throws Exception {
     // Python handles SIGINT, so the signal is not fatal. O_DIRECT makes the read synchronous.
-    String script =
-        """
-        import os, pty, signal, sys
-        child, terminal = pty.fork()
-        if child == 0:
-            signal.signal(signal.SIGINT, lambda *_: os._exit(42))
-            os.read(os.open(sys.argv[1], os.O_RDONLY | os.O_DIRECT), 4096)
-            os._exit(1)
-        input()
-        os.write(terminal, b'\\x03')
-        sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
-        """;
-    String python = ForeignProgram.PYTHON.require().toString();
+    String script = Python.file("python/fuse_connection/control_c.py");
     handler.isStalled = true;
     Process program =
-        new ProcessBuilder(python, "-c", script, directory.resolve(OneFile.SLOW_NAME).toString())
-            .start();
+        new ProcessBuilder(Python.command(script, directory.resolve(OneFile.SLOW_NAME))).start();
     try {
       handler.slowReadBegan.await();
 

@@ -1,0 +1,5 @@
+open('lock', 'w').close()
+fd = os.open('lock', os.O_RDONLY)
+print('ready'); input()
+try: fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB); print('free')
+except BlockingIOError: print('taken')

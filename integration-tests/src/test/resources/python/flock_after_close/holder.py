@@ -1,0 +1,3 @@
+fd = os.open('lock', os.O_RDONLY)
+fcntl.flock(fd, fcntl.LOCK_EX)
+print('ready'); input()

@@ -1,0 +1,10 @@
+# Like rsync, this restores the directory's time, by which the kernel would notice changes.
+def create(name): open(name, 'w').close(); os.utime('.', (0, 0))
+create('old')
+print('ready'); input()
+repeat(lambda: os.listdir(mounts[-1])); input()
+for _ in range(4): os.listdir(mounts[-1]); time.sleep(0.02)
+held = os.open(mounts[-1], os.O_RDONLY)
+os.listdir(held)
+create('new')
+print(os.listdir(held), os.listdir(mounts[-1]))

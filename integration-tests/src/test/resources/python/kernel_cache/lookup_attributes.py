@@ -1,0 +1,6 @@
+for n in range(20): open(str(n), 'w').close()
+print('ready'); input()
+for n in range(20): os.stat(f'{mounts[1]}/{n}')
+print('seen'); input()
+os.chmod('19', 0o600)
+print(oct(os.stat(f'{mounts[1]}/19').st_mode))

@@ -1,0 +1,5 @@
+def win(): input(); begin('d/winner', 'd/package'); print('won')
+threading.Thread(target=win).start()
+print('ready')
+try: os.rename(a / 'd/loser', a / 'd/package')
+except OSError as e: print(e.strerror, os.path.exists(a / 'd/package/w'))

@@ -1,0 +1,5 @@
+fd = os.open('f', os.O_WRONLY | os.O_APPEND)
+print('ready'); input()
+fcntl.flock(fd, fcntl.LOCK_EX)
+os.write(fd, b'own')
+print(os.lseek(fd, 0, os.SEEK_CUR))
