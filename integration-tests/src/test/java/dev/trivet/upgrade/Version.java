@@ -110,15 +110,23 @@ public record Version(List<String> java) {
     run(directory, directory.resolve("command.log"), command.toArray(String[]::new));
   }
 
-  private static Path build(Release release, Path directory)
+  /** Unpacks a part of a release's sources from the Git history, and returns their root. */
+  static Path sources(Release release, Path directory, String part)
       throws IOException, InterruptedException {
-    Path sources = Files.createDirectories(directory.resolve("sources"));
-    Path log = directory.resolve("build.log");
+    Path sources = Files.createTempDirectory(directory, "sources");
+    Path log = directory.resolve("sources.log");
     String archive = directory.resolve("sources.tar").toAbsolutePath().toString();
     String git = ForeignProgram.GIT.require().toString();
     // Tests run in the module's directory; from there Git would archive only that module.
-    run(Path.of(".."), log, git, "archive", "--output", archive, release.commit);
+    run(Path.of(".."), log, git, "archive", "--output", archive, release.commit, part);
     run(sources, log, "tar", "-xf", archive);
+    return sources;
+  }
+
+  private static Path build(Release release, Path directory)
+      throws IOException, InterruptedException {
+    Path sources = sources(release, directory, ".");
+    Path log = directory.resolve("build.log");
     String withoutChecks = release == Release.V0_1 ? "-DskipTests" : "-Punchecked";
     run(sources, log, "mvn", "-B", "-q", "-pl", "deploy", "-am", "package", withoutChecks);
     return sources.resolve("deploy/target/trivet/lib");
