@@ -64,13 +64,6 @@ public final class LatencyHistogram {
       this.cells = cells;
     }
 
-    /** The durations of both snapshots. */
-    public Snapshot plus(Snapshot other) {
-      long[] sum = new long[cells.length];
-      Arrays.setAll(sum, i -> cells[i] + other.cells[i]);
-      return new Snapshot(sum);
-    }
-
     /** The durations that were recorded since an earlier snapshot. */
     public Snapshot minus(Snapshot earlier) {
       long[] difference = new long[cells.length];

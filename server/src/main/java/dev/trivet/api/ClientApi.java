@@ -69,9 +69,7 @@ import dev.trivet.api.volumes.VolumesService;
 import dev.trivet.api.webhooks.WebhookDispatcher;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentStorage;
-import dev.trivet.filelocks.LeaderLocks;
 import dev.trivet.filelocks.LockDecisions;
-import dev.trivet.filelocks.LockForwarding;
 import dev.trivet.lessor.Lessor;
 import dev.trivet.peer.ClusterSecret;
 import dev.trivet.peer.Member;
@@ -180,16 +178,6 @@ public final class ClientApi implements AutoCloseable {
     this.served = served;
     this.console = console;
     this.watches = watches;
-  }
-
-  /** Creates the services and starts their background tasks. */
-  public static ClientApi open(Layers layers) {
-    LeaderLocks locks = new LeaderLocks(layers.log(), layers.store(), System::nanoTime);
-    return open(
-        layers,
-        new LockForwarding(layers.log(), locks, layers.peers()),
-        DutyRunner.standalone(),
-        WATCH_IDLE);
   }
 
   /**

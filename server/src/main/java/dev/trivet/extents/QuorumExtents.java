@@ -20,7 +20,6 @@ import dev.trivet.proto.peer.ExtentDiscardRequest;
 import dev.trivet.proto.peer.ExtentHeader;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
-import dev.trivet.store.Store;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -100,17 +99,6 @@ public final class QuorumExtents implements ExtentStorage {
    * @param isReconciled whether the table of missing extents is complete
    * @param random generates ids; must never repeat, even after a restart
    */
-  public QuorumExtents(
-      LocalExtents local,
-      Store store,
-      PeerNetwork network,
-      BooleanSupplier isReconciled,
-      InstantSource clock,
-      RandomGenerator random) {
-    this(local, new Placement(store, network, local.space()::room), isReconciled, clock, random);
-  }
-
-  /** The same, with the placement that the node's other parts use. */
   public QuorumExtents(
       LocalExtents local,
       Placement placement,

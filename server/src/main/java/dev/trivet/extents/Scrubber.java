@@ -120,10 +120,6 @@ public final class Scrubber implements AutoCloseable {
     this.pace = pace;
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

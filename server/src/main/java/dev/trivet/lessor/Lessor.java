@@ -137,10 +137,6 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   }
 
   /** Starts the lessor. The log must report its applied entries to this object. */
-  public void start(CommandLog replicated) {
-    start(replicated, DutyRunner.standalone());
-  }
-
   public void start(CommandLog replicated, DutyRunner runner) {
     runner.start(follow(replicated));
   }

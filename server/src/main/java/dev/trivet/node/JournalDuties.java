@@ -59,10 +59,6 @@ public final class JournalDuties implements AutoCloseable {
     return service;
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -31,10 +31,6 @@ public final class MoveDuties implements AutoCloseable {
                 .running(moves::sweep));
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     placement.refresh();
     duties.forEach(runner::start);

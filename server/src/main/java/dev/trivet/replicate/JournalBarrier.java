@@ -51,11 +51,6 @@ public final class JournalBarrier {
         .build();
   }
 
-  /** Closes one journal. */
-  public void close(JournalRecord journal) {
-    close(List.of(journal));
-  }
-
   /** Closes journals that this node's store has shown. Their mounts may open others at once. */
   public void close(List<JournalRecord> journals) {
     for (JournalRecord journal : journals) {

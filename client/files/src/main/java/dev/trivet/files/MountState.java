@@ -67,12 +67,7 @@ public record MountState(
         settings);
   }
 
-  /** As the other, for a shared volume on any cluster. The journal is not replicated. */
-  public static MountState openShared(Cluster cluster, Settings settings) {
-    return open(cluster, null, null, new SyncCounts(), settings);
-  }
-
-  /** As the other, with a journal that may be replicated. */
+  /** As the other, for a shared volume on any cluster. */
   public static MountState openShared(Cluster cluster, HolderNetwork holders, Settings settings) {
     return open(cluster, null, holders, new SyncCounts(), settings);
   }

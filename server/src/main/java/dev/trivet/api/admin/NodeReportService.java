@@ -31,12 +31,6 @@ public final class NodeReportService extends NodesGrpc.NodesImplBase {
    */
   public record Damage(long lostExtents, ScrubReport lastScrub) {}
 
-  /** For a node that neither fetches extents nor scrubs. */
-  public NodeReportService(
-      CommandLog log, ExtentStorage extents, DiskSpace disk, boolean isPeerPortOpen) {
-    this(log, extents, disk, isPeerPortOpen, () -> new Damage(0, ScrubReport.getDefaultInstance()));
-  }
-
   /**
    * @param isPeerPortOpen whether other hosts can use the peer ports without authentication
    */

@@ -68,10 +68,6 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
     this.idle = idle;
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

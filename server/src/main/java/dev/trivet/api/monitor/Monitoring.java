@@ -122,10 +122,6 @@ public final class Monitoring implements AutoCloseable {
             audit));
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     audit.start();
     node.recent().diagnoseWith(() -> diagnostics.get().setMetrics(metrics()));

@@ -44,10 +44,6 @@ public final class Joining implements AutoCloseable {
     this.discovery = new Discovery(trust, self);
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

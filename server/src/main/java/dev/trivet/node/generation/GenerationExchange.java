@@ -57,10 +57,6 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     this.log = log;
   }
 
-  public void start() {
-    start(DutyRunner.standalone());
-  }
-
   public void start(DutyRunner runner) {
     runner.start(duty);
   }

@@ -10,7 +10,6 @@ import dev.trivet.proto.peer.AppendFrame;
 import dev.trivet.proto.peer.ChangeMembersRequest;
 import dev.trivet.proto.peer.ReadBarrierRequest;
 import dev.trivet.proto.peer.StandingResponse;
-import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.JournalBarrier;
@@ -47,7 +46,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -161,27 +159,6 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
       DutyRunner runner)
       throws IOException {
     return start(config, state, peers, pendingJoins, observers, ReplicaTimings.DEFAULT, runner);
-  }
-
-  /**
-   * Starts a replica without join requests or a membership listener.
-   *
-   * @param onFatal see {@link ReplicaObservers}
-   * @throws IOException if the directory cannot be read or written, or belongs to other software
-   */
-  public static Replica start(
-      ReplicaConfig config,
-      StateMachine state,
-      List<AppliedListener> listeners,
-      PeerNetwork peers,
-      Consumer<Throwable> onFatal)
-      throws IOException {
-    return start(
-        config,
-        state,
-        peers,
-        new PendingJoins(),
-        new ReplicaObservers(listeners, _ -> {}, onFatal));
   }
 
   static Replica start(

@@ -89,10 +89,6 @@ public final class StorageAccess {
     require(mayWrite(volume), "change volume " + volume.getName());
   }
 
-  public void requireRead(BucketRecord bucket) {
-    require(mayRead(bucket), "read bucket " + bucket.getName());
-  }
-
   public void requireWrite(BucketRecord bucket) {
     require(mayWrite(bucket), "change bucket " + bucket.getName());
   }

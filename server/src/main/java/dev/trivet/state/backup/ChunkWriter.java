@@ -43,10 +43,6 @@ public final class ChunkWriter {
 
   private long bytes;
 
-  public ChunkWriter(Rows rows, Consumer<ExportedChunk> target) {
-    this(rows, Excerpts.NONE, null, target, _ -> {});
-  }
-
   /**
    * @param steps receives the bounds of ranges, in order with the chunks
    */

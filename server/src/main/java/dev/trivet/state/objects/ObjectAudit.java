@@ -10,7 +10,6 @@ import dev.trivet.store.Cursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +29,7 @@ public final class ObjectAudit {
     forEachPart(rows, START, null, part -> extents(part).forEach(sink));
   }
 
-  /** Names the object versions and uploads that use a selected extent, in words for people. */
-  public static void forEachUser(Rows rows, Predicate<ExtentId> isSelected, Consumer<String> sink) {
-    forEachUserOfRanges(rows, RangeFilter.of(isSelected), sink);
-  }
-
-  /** Like {@link #forEachUser}, for those that use a selected range. */
+  /** Names the object versions and uploads that use a selected range, in words for people. */
   public static void forEachUserOfRanges(Rows rows, RangeFilter isSelected, Consumer<String> sink) {
     forEachVersion(
         rows,

@@ -171,10 +171,6 @@ final class IndexDraft implements AutoCloseable {
     }
   }
 
-  boolean isLost(ByteString extentId) {
-    return lost.contains(extentId);
-  }
-
   long lostExtents() {
     return lost.size();
   }

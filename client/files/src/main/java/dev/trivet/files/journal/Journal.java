@@ -4,10 +4,8 @@ import static com.google.common.base.Preconditions.checkState;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.files.holders.FramedHolders;
 import dev.trivet.files.holders.HolderNetwork;
 import dev.trivet.files.memory.Budget;
 import dev.trivet.files.threads.LockOrder;
@@ -110,17 +108,10 @@ public final class Journal implements AutoCloseable {
   }
 
   /**
-   * Starts an empty journal and its sender thread. It is replicated if there are framed
-   * connections.
+   * Starts an empty journal and its sender thread. It is replicated if there are holders.
    *
    * @param linger how long an entry waits for others to share its command
    */
-  public static Journal start(
-      CheckpointTarget target, Duration linger, @Nullable FrameClient frames) {
-    return startReplicated(target, linger, FramedHolders.over(frames));
-  }
-
-  /** As the other, for holders on any network. */
   public static Journal startReplicated(
       CheckpointTarget target, Duration linger, @Nullable HolderNetwork holders) {
     Journal journal = new Journal(linger, holders);

@@ -274,18 +274,9 @@ public final class Request {
     send(0, response.body().position());
   }
 
-  public void sendEmpty() {
-    send(0, 0);
-  }
-
   /** Sends a positive Linux error number. */
   public void sendError(int errno) {
     send(errno, 0);
-  }
-
-  /** For requests that get no response (forget, interrupt). */
-  public void sendNothing() {
-    isAnswered.set(true);
   }
 
   private void send(int errno, int bodyBytes) {

@@ -1,12 +1,10 @@
 package dev.trivet.mount.posix;
 
-import dev.trivet.files.cache.Inode;
 import dev.trivet.mount.kernel.Stat;
 import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
-import dev.trivet.proto.files.MakeNode;
 
 /** Types of files in {@code st_mode}, and how attributes look to the kernel. */
 public final class FileTypes {
@@ -26,16 +24,6 @@ public final class FileTypes {
 
   public static boolean isRegular(Attributes attributes) {
     return Modes.isRegular(attributes);
-  }
-
-  /** Whether every byte of a file is stored or reserved, and nothing beyond its end. */
-  public static boolean isDense(Attributes attributes) {
-    return Inode.isDense(attributes);
-  }
-
-  /** As {@link InodeRules#newInode}. */
-  public static Attributes newInode(MakeNode node, Attributes parent, long number, long nowNanos) {
-    return InodeRules.newInode(node, parent, number, nowNanos);
   }
 
   public static Stat stat(Attributes attributes) {

@@ -7,7 +7,6 @@ import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import io.grpc.ServerCredentials;
 import io.grpc.netty.InternalNettyServerCredentials;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Plugs protocol detection, and TLS if it is configured, into a gRPC server. */
@@ -18,19 +17,9 @@ public final class PortCredentials {
    * Returns the credentials for a gRPC server builder.
    *
    * @param certificates null for a plaintext port
-   * @param handshakes runs the blocking parts of TLS handshakes
+   * @param gate where handshakes wait for their turn
    * @throws IllegalStateException if the version of grpc-java is untested
    */
-  public static ServerCredentials of(
-      ProtocolDetector detector, @Nullable Certificates certificates, Executor handshakes) {
-    GrpcCheck.requireTestedVersion();
-    return InternalNettyServerCredentials.create(
-        certificates == null
-            ? detector
-            : new Encryption(TlsContexts.ofClientPort(certificates), detector, handshakes));
-  }
-
-  /** The same, with handshakes that wait for their turn at a gate. */
   public static ServerCredentials gated(
       ProtocolDetector detector, @Nullable Certificates certificates, HandshakeGate gate) {
     GrpcCheck.requireTestedVersion();

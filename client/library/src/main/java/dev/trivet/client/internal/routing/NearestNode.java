@@ -118,11 +118,6 @@ public final class NearestNode implements ClientInterceptor {
     return endpoint.isEmpty() ? hint.address() : endpoint;
   }
 
-  /** Whether a call with these options was routed past the leader. */
-  public static boolean hasRouted(CallOptions options) {
-    return !options.getOption(PREFERRED).isEmpty();
-  }
-
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
