@@ -1,6 +1,6 @@
 """What Debian's python3-etcd3 sees of a cluster: every answer is asserted.
 
-python_etcd3.py HOST:PORT HOST:PORT ...   one endpoint of each member
+guarantees.py HOST:PORT HOST:PORT ...   one endpoint of each member
 Ends with 77 where the module is not installed, and with where it waits when it takes longer than two minutes: some of what the
 module waits for has no time limit of its own.
 """

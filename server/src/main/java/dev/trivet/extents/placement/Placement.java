@@ -138,7 +138,7 @@ public final class Placement {
 
   /** The space of the fullest reachable member. Waits for the polls that are due. */
   public ExtentCapacity fullestRoom() {
-    // A disk that cannot be measured has no size, and a node before 0.3 reports none.
+    // A disk that cannot be measured has no size.
     return rooms.measure().values().stream()
         .filter(room -> room.totalBytes() != 0)
         .min(Comparator.comparingLong(ExtentCapacity::aboveSoftLimit))

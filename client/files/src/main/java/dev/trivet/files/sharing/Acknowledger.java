@@ -28,7 +28,7 @@ final class Acknowledger implements RenewalAcknowledgements {
   private static final Duration IDLE = Duration.ofMillis(100);
   private static final Duration LEASE_CHECK = Duration.ofMillis(20);
 
-  /** Between commands that release files, or that acknowledge in a cluster that is not upgraded. */
+  /** Between commands that release files, or that acknowledge what no renewal has. */
   private static final Duration LOG_INTERVAL = Duration.ofMillis(250);
 
   /** How long an acknowledgement waits for a renewal. */

@@ -51,7 +51,7 @@ public final class VolumeSnapshots {
   /**
    * A volume's snapshots, oldest first, with the bytes that deleting each and all of them would
    * free. The sizes are absent if the node is still measuring a large volume ({@code is_measuring}:
-   * a later call gets them), or if it runs a version before 0.3.
+   * a later call gets them).
    */
   public SnapshotList listWithSizes(String volume) {
     ListSnapshots request = ListSnapshots.newBuilder().setVolume(volume).setWithSizes(true).build();
