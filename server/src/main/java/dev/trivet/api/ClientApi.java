@@ -109,7 +109,6 @@ public final class ClientApi implements AutoCloseable {
   private final WebConsole console;
   private final WatchService watches;
   private final Authentication authentication;
-  private final SpaceMonitor space;
   private final Monitoring monitoring;
   private final WebhookDispatcher webhooks;
   private final ObjectStore objects;
@@ -160,7 +159,6 @@ public final class ClientApi implements AutoCloseable {
       WebConsole console,
       WatchService watches,
       Authentication authentication,
-      SpaceMonitor space,
       Monitoring monitoring,
       WebhookDispatcher webhooks,
       ObjectStore objects,
@@ -171,7 +169,6 @@ public final class ClientApi implements AutoCloseable {
     this.frames = frames;
     this.accessKeys = accessKeys;
     this.objects = objects;
-    this.space = space;
     this.monitoring = monitoring;
     this.webhooks = webhooks;
     this.authentication = authentication;
@@ -268,7 +265,6 @@ public final class ClientApi implements AutoCloseable {
         new SpaceMonitor(
             layers.report().disk(),
             () -> reports.of(layers.peers().others()).values(),
-            layers.store(),
             layers.extents()::spreadRoom);
     SecretKeys secretKeys = new SecretKeys(layers.accessKeySecret(), new SecureRandom());
     ObjectStore objects =
@@ -383,7 +379,6 @@ public final class ClientApi implements AutoCloseable {
         console,
         watches,
         authentication,
-        space,
         monitoring,
         webhooks,
         objects,
@@ -472,7 +467,6 @@ public final class ClientApi implements AutoCloseable {
     webhooks.close();
     watches.close();
     authentication.close();
-    space.close();
     monitoring.close();
     endTimeouts.run();
   }

@@ -172,13 +172,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           StateFindings.of(
               view, viewer, unusableAccessKeys.applyAsLong(view), about.clock().millis());
       leftOut = LeftOutOfBackups.describe(view, viewer);
-      if (!viewer.isRoot()) {
-        disks.setTrash(
-            Trash.summary(
-                Trash.volumes(view).stream()
-                    .filter(each -> !viewer.nameOf(each).isEmpty())
-                    .toList()));
-      }
+      disks.setTrash(
+          Trash.summary(
+              Trash.volumes(view).stream()
+                  .filter(each -> viewer.isRoot() || !viewer.nameOf(each).isEmpty())
+                  .toList()));
       LayoutStatus layout = progress.status(view, MemberReports.views(configured, responses));
       if (layout != null) {
         status.setLayout(layout);

@@ -10,18 +10,13 @@ import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.DiskSpace.Usage;
 import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.api.ClusterSpace;
-import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.peer.ObserveNodeResponse;
-import dev.trivet.state.volumes.Trash;
-import dev.trivet.store.ReadView;
-import dev.trivet.store.Store;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. At most one poll runs at a time, on a virtual thread.
  */
-public final class SpaceMonitor implements AutoCloseable {
+public final class SpaceMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceMonitor.class);
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -49,14 +44,8 @@ public final class SpaceMonitor implements AutoCloseable {
 
   private final DiskSpace disk;
   private final Supplier<Collection<ObserveNodeResponse>> others;
-  private final Store store;
   private final Supplier<@Nullable ExtentCapacity> spreadRoom;
 
-  /** Guards {@link #isClosed}, and is held while the store is read. */
-  private final ReentrantLock storeLock = new ReentrantLock();
-
-  private boolean isClosed;
-  private volatile TrashSummary trash = TrashSummary.getDefaultInstance();
   private volatile Poll last = new Poll(List.of(), 0, System.nanoTime() - MAX_AGE_NANOS);
 
   /** Guarded by this. */
@@ -71,9 +60,8 @@ public final class SpaceMonitor implements AutoCloseable {
   /**
    * @param others asks the other members for their status; may block
    */
-  public SpaceMonitor(
-      DiskSpace disk, Supplier<Collection<ObserveNodeResponse>> others, Store store) {
-    this(disk, others, store, () -> null);
+  public SpaceMonitor(DiskSpace disk, Supplier<Collection<ObserveNodeResponse>> others) {
+    this(disk, others, () -> null);
   }
 
   /**
@@ -82,12 +70,10 @@ public final class SpaceMonitor implements AutoCloseable {
   public SpaceMonitor(
       DiskSpace disk,
       Supplier<Collection<ObserveNodeResponse>> others,
-      Store store,
       Supplier<@Nullable ExtentCapacity> spreadRoom) {
     this.spreadRoom = spreadRoom;
     this.disk = disk;
     this.others = others;
-    this.store = store;
   }
 
   /** Starts a poll if one is due, and waits briefly for it if the last one is long past. */
@@ -114,7 +100,6 @@ public final class SpaceMonitor implements AutoCloseable {
     return ClusterSpace.newBuilder()
         .setTotalBytes(room.totalBytes())
         .setAvailableBytes(Math.max(0, room.aboveSoftLimit()))
-        .setTrash(trash)
         .build();
   }
 
@@ -135,15 +120,9 @@ public final class SpaceMonitor implements AutoCloseable {
 
   /** The error for a request that does not fit. Does not block. */
   public TrivetException noSpace() {
-    TrashSummary held = trash;
     return ErrorCode.NO_SPACE.exception(
-        "no disk space is left for volumes and blobs: delete data or enlarge the disks. The trash"
-            + " holds "
-            + Math.ceilDiv(held.getSizeBytes(), 1 << 20)
-            + " MiB in "
-            + held.getVolumeCount()
-            + (held.getVolumeCount() == 1 ? " volume" : " volumes")
-            + "; 'trivet volume purge --all' empties it");
+        "no disk space is left for volumes and blobs: delete data or enlarge the disks. 'trivet df'"
+            + " shows what uses them, and 'trivet volume purge --all' empties the trash");
   }
 
   /** Replaces a node's own {@code NO_SPACE} with {@link #noSpace}; other errors stay. */
@@ -155,17 +134,6 @@ public final class SpaceMonitor implements AutoCloseable {
     TrivetException explained = noSpace();
     explained.addSuppressed(failure);
     return explained;
-  }
-
-  /** The store is not read after this. */
-  @Override
-  public void close() {
-    storeLock.lock();
-    try {
-      isClosed = true;
-    } finally {
-      storeLock.unlock();
-    }
   }
 
   private ExtentCapacity room() {
@@ -207,7 +175,6 @@ public final class SpaceMonitor implements AutoCloseable {
     long ownFreeBytes = disk.usage().freeBytes();
     List<Usage> usages = List.of();
     try {
-      readTrash();
       if (spreadRoom.get() == null) {
         usages = others.get().stream().map(SpaceMonitor::usage).toList();
       }
@@ -218,19 +185,6 @@ public final class SpaceMonitor implements AutoCloseable {
           e);
     }
     last = new Poll(usages, ownFreeBytes, System.nanoTime());
-  }
-
-  private void readTrash() {
-    storeLock.lock();
-    try {
-      if (!isClosed) {
-        try (ReadView view = store.view()) {
-          trash = Trash.summary(Trash.volumes(view));
-        }
-      }
-    } finally {
-      storeLock.unlock();
-    }
   }
 
   private static Usage usage(ObserveNodeResponse report) {

@@ -128,7 +128,7 @@ final class BlobExtentsTest {
         log,
         node.store,
         extents,
-        new SpaceMonitor(DiskSpace.UNKNOWN, List::of, node.store),
+        new SpaceMonitor(DiskSpace.UNKNOWN, List::of),
         InstantSource.system(),
         () -> {
           try (ReadView view = node.store.view()) {

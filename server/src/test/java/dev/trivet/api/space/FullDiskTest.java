@@ -105,7 +105,7 @@ final class FullDiskTest {
   }
 
   @Test
-  void responsesReportTheFullestMemberAndTheTrash() {
+  void responsesReportTheFullestMemberAndOnlyTheStatusCountsTheTrash() {
     var _ = create("trashed");
     var _ = volumes.deleteVolume(DeleteVolumeRequest.newBuilder().setName("trashed").build());
     other.freeBytes.set(SOFT_LIMIT + 5000);
@@ -114,7 +114,7 @@ final class FullDiskTest {
     ClusterSpace space = mutate(2, write()).getSpace();
     assertThat(space.getAvailableBytes()).isEqualTo(5000);
     assertThat(space.getTotalBytes()).isEqualTo(ApiNode.DISK_BYTES);
-    await().atMost(ApiCluster.PATIENCE).until(() -> space().getTrash().getVolumeCount() == 1);
+    assertThat(space().hasTrash()).isFalse();
     assertThat(
             volumes
                 .renewSession(RenewSessionRequest.newBuilder().setSessionId(session).build())
@@ -122,7 +122,8 @@ final class FullDiskTest {
         .isEqualTo(space());
     ClusterStatusResponse status =
         AdminGrpc.newBlockingStub(node.channel).status(ClusterStatusRequest.getDefaultInstance());
-    assertThat(status.getSpace()).isEqualTo(space());
+    assertThat(status.getSpace().getAvailableBytes()).isEqualTo(5000);
+    assertThat(status.getSpace().getTrash().getVolumeCount()).isOne();
     assertThat(status.getMembersList())
         .extracting(MemberStatus::getDiskFreeBytes)
         .contains(SOFT_LIMIT + 5000);
@@ -329,7 +330,7 @@ final class FullDiskTest {
               Metadata trailers = requireNonNull(Status.trailersFromThrowable(thrown));
               assertThat(trailers.get(Statuses.ERROR_NAME)).isEqualTo("NO_SPACE");
               assertThat(new String(requireNonNull(trailers.get(Statuses.MESSAGE)), UTF_8))
-                  .contains("The trash holds", "trivet volume purge --all");
+                  .contains("trivet df", "trivet volume purge --all");
             });
   }
 }

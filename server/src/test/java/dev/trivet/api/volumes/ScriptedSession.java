@@ -76,7 +76,7 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
           store,
           new SteadyClock(),
           InstantSource.system());
-  private final SpaceMonitor space = new SpaceMonitor(DiskSpace.UNKNOWN, List::of, store);
+  private final SpaceMonitor space = new SpaceMonitor(DiskSpace.UNKNOWN, List::of);
   private final CommandGate gate = new CommandGate(() -> FeatureLevel.VERSION_0_6, 0);
   private final int budgetBytes;
 
@@ -245,7 +245,6 @@ final class ScriptedSession implements CommandLog, AutoCloseable {
 
   @Override
   public void close() {
-    space.close();
     users.close();
   }
 }

@@ -275,10 +275,8 @@ public final class VolumeSpace {
       isFullLogged = true;
       LOG.warn(
           getMarker("VolumeSpace.the-cluster-s-disks-have-no-room-for-volume-the-trash-holds-"),
-          "the cluster's disks have no room for volume {}; the trash holds {} bytes, which"
-              + " 'trivet volume rm --purge' frees",
-          cluster.volumeName(),
-          room.response().getSpace().getTrash().getSizeBytes());
+          "the cluster's disks have no room for volume {}; 'trivet df' shows what uses them",
+          cluster.volumeName());
     }
     throw new ErrnoException(Errno.ENOSPC);
   }
