@@ -80,6 +80,7 @@ final class LauncherIT {
 
     assertThat(run(Map.of(), "cd " + folder + " || exit\n" + script))
         .contains("VersionCommand source: shared objects file")
+        .contains("CommandHelp source: shared objects file")
         .doesNotContain("GetCommand", "ServeCommand", "TrivetClient");
   }
 

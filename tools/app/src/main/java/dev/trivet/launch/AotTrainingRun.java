@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
 
 /**
  * The training run for the AOT cache: three nodes in one process, under a mixed load, and a cluster
@@ -38,6 +39,13 @@ import java.util.concurrent.Future;
  */
 public final class AotTrainingRun {
   private static final String TLS_NODE = "tls";
+
+  /**
+   * The lines of a class list that make the JVM link picocli's classes while it writes an archive.
+   * Their format is so old that it would then leave them out, with every class that extends one.
+   */
+  private static final Pattern LINKS_PICOCLI =
+      Pattern.compile("^@(cp|lambda-proxy) .*(picocli|dev/trivet/(cli|launch|bench)/)");
 
   private final List<InitialMember> founders = new ArrayList<>();
   private final Path directory;
@@ -140,6 +148,10 @@ public final class AotTrainingRun {
             System.getProperty("java.class.path")),
         CommandTraining.class,
         arguments);
+    Path file = Path.of(list);
+    Files.write(
+        file,
+        Files.readAllLines(file).stream().filter(LINKS_PICOCLI.asPredicate().negate()).toList());
   }
 
   private static void runProcess(List<String> java, Class<?> main, List<String> arguments)

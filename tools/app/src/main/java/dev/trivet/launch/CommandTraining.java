@@ -25,7 +25,8 @@ final class CommandTraining {
           "volume create training",
           "volume ls",
           "volume files ls training:/",
-          "bucket ls");
+          "bucket ls",
+          "blob ls");
 
   /** Their help builds their options, and contacts no Docker daemon. */
   private static final List<String> GROUPS = List.of("swarm status", "volume files", "lease");

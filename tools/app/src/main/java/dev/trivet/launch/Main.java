@@ -70,9 +70,10 @@ public final class Main {
     System.setProperty("picocli.converters.excludes", "java\\.sql\\..*");
   }
 
-  /** By default Netty tracks one buffer in a hundred with stack traces, as a debugging aid. */
+  /** As debugging aids, Netty tracks one buffer in a hundred and loads the flight recorder. */
   static void traceNoBuffers() {
     setForNetty("leakDetection.level", "disabled");
+    setForNetty("jfr.enabled", "false");
   }
 
   /**
