@@ -109,7 +109,7 @@ public final class ProtobufOverhead {
           WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
               ? OBJECT_BYTES
               : 0);
-      in.skipField(tag);
+      skip(tag);
     }
   }
 
@@ -124,6 +124,15 @@ public final class ProtobufOverhead {
     add(UNKNOWN_FIELD_BYTES);
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP) {
       addFields(null, depth + 1);
+    } else {
+      skip(tag);
+    }
+  }
+
+  /** The library rejects some overlong numbers when it skips them, but not when it reads them. */
+  private void skip(int tag) throws IOException {
+    if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
+      var _ = in.readRawVarint64();
     } else {
       in.skipField(tag);
     }

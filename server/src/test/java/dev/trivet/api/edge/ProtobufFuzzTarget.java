@@ -10,6 +10,7 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import java.io.IOException;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -27,11 +28,9 @@ public final class ProtobufFuzzTarget {
                 RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key"))));
     return List.of(
-        inner
-            .clone()
-            .addFailure(RequestOp.newBuilder().setRequestTxn(inner))
-            .build()
-            .toByteArray());
+        inner.clone().addFailure(RequestOp.newBuilder().setRequestTxn(inner)).build().toByteArray(),
+        // A number whose tenth byte says that another follows.
+        HexFormat.of().parseHex("08f9fffffffffffffffff71010"));
   }
 
   public static void fuzzerTestOneInput(byte[] input) {
