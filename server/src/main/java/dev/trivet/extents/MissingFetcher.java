@@ -41,6 +41,9 @@ import org.slf4j.LoggerFactory;
  * <p>The duty {@code missing-extents} scans the table of missing extents, is woken when an entry
  * adds to it, and runs the copies on a few virtual threads. An extent that no node supplies is
  * retried with a backoff that doubles up to half a minute.
+ *
+ * <p>It does not fetch the extents with the fewest copies first; only moves and healing are ordered
+ * so, by partition.
  */
 public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MissingFetcher.class);

@@ -33,6 +33,9 @@ import org.slf4j.LoggerFactory;
  * a file that is open when it changes are dropped by the {@link PageDropper}, a moment later or
  * before the next lock. Files are hashed into slots; a collision only drops pages needlessly.
  * Thread-safe.
+ *
+ * <p>FUSE_AUTO_INVAL_DATA is not enough: it misses changes that keep the size and time, and any
+ * whose attributes race with another request.
  */
 public final class KernelPages {
   private static final Logger LOG = LoggerFactory.getLogger(KernelPages.class);
