@@ -20,10 +20,12 @@ import dev.trivet.proto.api.SeekResponse;
 import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.files.XattrList;
 import dev.trivet.proto.journal.JournalRecord;
+import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.JournalBarrier;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.volumes.HoleSearch;
+import dev.trivet.state.volumes.SharedRead;
 import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.state.volumes.VolumeView;
@@ -121,20 +123,40 @@ final class FileReads {
   }
 
   ReadDirectoryResponse directory(ReadDirectoryRequest request) {
-    return read(
-        request.getMinIndex(),
-        request.getSessionId(),
-        request.getVolume(),
-        files -> page(files, request));
+    // While many ranges are being assembled, a page does without content.
+    boolean hasRoom = request.getSmallFileBytes() != 0 && rangeBytes.tryAcquire(FULL_PAGE_BYTES);
+    try {
+      PageContents contents = new PageContents(hasRoom ? request.getSmallFileBytes() : 0);
+      ReadDirectoryResponse.Builder page;
+      Caller caller = authInterceptor.caller();
+      awaitApplied(request.getMinIndex());
+      awaitJournal(caller, request.getSessionId(), request.getVolume());
+      try (ReadView view = store.view()) {
+        VolumeView files =
+            ReadableFiles.of(caller, view, request.getSessionId(), request.getVolume());
+        SessionRecord session =
+            hasRoom ? VolumeQueries.session(view, request.getSessionId()) : null;
+        if (session != null && session.getIsShared()) {
+          contents.restrictTo(new SharedRead(view, session)::mayCache);
+        }
+        page = page(files, request, contents);
+      }
+      return page.putAllContents(contents.read(extents)).build();
+    } finally {
+      if (hasRoom) {
+        rangeBytes.release(FULL_PAGE_BYTES);
+      }
+    }
   }
 
-  private static ReadDirectoryResponse page(VolumeView files, ReadDirectoryRequest request) {
+  private static ReadDirectoryResponse.Builder page(
+      VolumeView files, ReadDirectoryRequest request, PageContents contents) {
     int limit = request.getLimit() <= 0 ? MAX_ENTRIES : Math.min(request.getLimit(), MAX_ENTRIES);
     ReadDirectoryResponse.Builder page = ReadDirectoryResponse.newBuilder();
     ByteString after = request.getAfterName();
     long bytes = 0;
     boolean hasMore = true;
-    while (hasMore && page.getEntriesCount() < limit && bytes < FULL_PAGE_BYTES) {
+    while (hasMore && page.getEntriesCount() < limit) {
       VolumeQueries.Page next =
           VolumeQueries.readDirectory(
               files.rows(),
@@ -142,15 +164,18 @@ final class FileReads {
               request.getInode(),
               after,
               Math.min(ENTRIES_AT_ONCE, limit - page.getEntriesCount()));
+      page.setParent(next.parent());
       for (DirectoryEntry entry : next.entries()) {
+        if (bytes >= FULL_PAGE_BYTES) {
+          return page.setMore(true);
+        }
         page.addEntries(entry);
-        bytes += entry.getSerializedSize();
+        bytes += entry.getSerializedSize() + contents.add(files, entry.getAttributes());
         after = entry.getName();
       }
       hasMore = next.more();
-      page.setParent(next.parent());
     }
-    return page.setMore(hasMore).build();
+    return page.setMore(hasMore);
   }
 
   void stream(ReadFileRequest request, StreamObserver<ReadFileResponse> observer) {

@@ -143,6 +143,12 @@ public final class SharedRead {
     return new Blocked(update.getRecallCount() == 0 ? null : update.build());
   }
 
+  /** Whether the reader makes, or learns of, every later change of an inode. */
+  public boolean mayCache(long inode) {
+    return foreignHolder(inode) == null
+        && !PrivateInodes.anyHidden(mounts, session.getSessionId(), List.of(inode));
+  }
+
   /** All bytes of a small file that needs no extent; null for any other inode. */
   public @Nullable ByteString inlineContent(long number) {
     VolumeView files = VolumeView.of(rows, session);
