@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.archive.FileSession;
 import dev.trivet.backup.TestCluster.Result;
+import dev.trivet.tree.FileSession;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -168,6 +168,58 @@ final class PathRestoreIT {
   }
 
   @Test
+  void aBackupIsListedAndCopiedLikeASnapshotWithoutACluster() throws IOException {
+    String files = "volume files %s" + repo;
+    String db = " db@" + first;
+    Path target = directory.resolve("browsed");
+
+    assertThat(succeeded(offline(files.formatted("ls -o value" + db))).lines())
+        .containsExactly("/conf", "/data", "/many");
+    assertThat(succeeded(offline(files.formatted("ls -o value" + db + ":many/299?"))).lines())
+        .hasSize(10);
+    assertThat(succeeded(offline(files.formatted("ls -r -o value" + db + ":[ab]"))).lines())
+        .containsExactly("/data/deep/a", "/data/deep/b");
+    var _ = succeeded(offline(files.formatted("cp -r" + db + ":conf/up " + target)));
+    var _ = node.run(files.formatted("cp" + db + ":many/7 changing:/seven"));
+
+    assertThat(Files.readString(target.resolve("large")).equals(LARGE)).isTrue();
+    assertThat(target.resolve("deep/b")).hasContent("b");
+    assertThat(node.files("changing")).contains(entry("seven", "file 7"));
+    var _ = node.run("volume files rm changing:/seven");
+    assertFails(offline(files.formatted("ls" + db + ":*.jpg")), 3, "no file matches /*.jpg");
+    assertFails(offline(files.formatted("ls none@" + first)), 3, "has no volume none");
+    assertFails(node.attempt(files.formatted("ls db@20200101T000000Z-00000000")), 3, "no backup");
+    assertFails(node.attempt("volume files ls" + db), 3, "--repo");
+  }
+
+  @Test
+  void theHistoryHasEachVersionOnceWithAnAddressThatGetsItBack() throws IOException {
+    String own = " --repo " + directory.resolve("history");
+    Path local = directory.resolve("version");
+    node.importFiles("notes", "dir/file", "monday");
+    var _ = node.run("backup create --no-encryption" + own);
+    String monday = node.run("backup create --no-encryption -o value" + own);
+    var _ = node.run("volume files cp " + Files.writeString(local, "tuesday") + " notes:/dir/file");
+    var _ = node.run("volume snapshot create notes early");
+    var _ = node.run("volume snapshot create notes late");
+    var _ = node.run("backup create --no-encryption" + own);
+    var _ = node.run("volume files rm -r notes:/dir");
+
+    List<String> addresses =
+        node.run("volume files history notes:dir/file -o value" + own).lines().toList();
+
+    assertThat(addresses).containsExactly("notes@late:/dir/file", "notes@" + monday + ":/dir/file");
+    var _ = node.run("volume files cp " + addresses.getLast() + " notes:/dir/file" + own);
+    assertThat(node.files("notes")).containsOnly(entry("dir/file", "monday"));
+    assertThat(node.run("volume files history notes:dir/file").lines())
+        .satisfiesExactly(
+            line -> assertThat(line).startsWith("LAST SEEN"),
+            line -> assertThat(line).startsWith("now").endsWith(" notes:/dir/file"),
+            line -> assertThat(line).endsWith(" notes@late:/dir/file"));
+    assertFails(node.attempt("volume files history notes:never" + own), 3, "no version");
+  }
+
+  @Test
   void aSymbolicLinkInTheTargetIsNeverFollowed() throws IOException {
     Path outside = Files.createDirectory(directory.resolve("outside"));
     Path victim = Files.writeString(outside.resolve("victim"), "untouched");
@@ -216,6 +268,12 @@ final class PathRestoreIT {
 
     assertFails(node.attempt(command + " --as kept"), 7, "is missing");
     assertFails(offline(command + " --to " + local.getParent()), 7, "is missing");
+
+    String saved = " db@" + succeeded(offline("backup ls -o value --repo " + damaged));
+    assertFails(
+        offline("volume files cp" + saved + ":data/large " + local + " --repo " + damaged),
+        7,
+        "is missing");
 
     assertThat(node.files("kept")).containsOnly(entry("data/large", "mine"));
     assertThat(TestCluster.files(local))

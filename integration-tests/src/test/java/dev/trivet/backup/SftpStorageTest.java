@@ -3,12 +3,12 @@ package dev.trivet.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.sftp.SftpLocation;
 import dev.trivet.backup.sftp.SftpStorage;
 import dev.trivet.backup.sftp.SshCredentials;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.parallel.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

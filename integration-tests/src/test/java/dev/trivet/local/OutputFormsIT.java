@@ -136,6 +136,11 @@ final class OutputFormsIT {
               "volume files rm",
               "in-@:file",
               "1\n"),
+          Use.after(
+              "volume create in-@;volume files cp FILE in-@:",
+              "volume files history",
+              "in-@:file",
+              "in-[0-9]+:/file\n"),
           Use.of("volume files du", "kept", "[0-9]+\n"),
           Use.of("df", "", "[0-9]+\n"),
           Use.of("top", "", "(?s).*"),

@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.trivet.archive.VolumeExport;
-import dev.trivet.archive.VolumeImport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.foreign.ForeignProgram;
@@ -292,12 +291,12 @@ final class ArchiveIT {
             return 0;
           }
         };
-    var _ = VolumeImport.read(node.client(), volume, in, _ -> {});
+    var _ = VolumeArchives.read(node.client(), volume, in, 0, _ -> {});
   }
 
   private static byte[] export(String volume) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    var _ = VolumeExport.write(node.client(), volume, out, _ -> {});
+    var _ = VolumeArchives.write(node.client(), volume, out, _ -> {});
     return out.toByteArray();
   }
 

@@ -2,8 +2,7 @@ package dev.trivet.mount;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.archive.VolumeExport;
-import dev.trivet.archive.VolumeImport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.local.Python;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
@@ -80,10 +79,10 @@ final class KernelFeaturesIT extends KernelMounts {
     var _ = node.client().volumes().clone(volume, "cloned");
     Path archive = folder.resolve("archive.tar");
     try (OutputStream out = Files.newOutputStream(archive)) {
-      var _ = VolumeExport.write(node.client(), volume, out, Assertions::fail);
+      var _ = VolumeArchives.write(node.client(), volume, out, Assertions::fail);
     }
     try (InputStream in = Files.newInputStream(archive)) {
-      var _ = VolumeImport.read(node.client(), "imported", in, Assertions::fail);
+      var _ = VolumeArchives.read(node.client(), "imported", in, 0, Assertions::fail);
     }
 
     assertThat(hasBirthTime).isEqualTo(hasLinux(6, 6) ? "True" : "False");

@@ -69,7 +69,7 @@ final class FileCommandsIT {
           .hasSize(7)
           .anyMatch(
               line ->
-                  line.matches("file +0751 +0:0 +700000 +1970-01-02T00:00:00Z +/srv/www/large"));
+                  line.matches("file +0751 +0:0 +684 KiB +1970-01-02T00:00:00Z +/srv/www/large"));
       succeed("cp -r VOLUME:srv/www/. LOCAL/back/");
       fail("rm VOLUME:/srv/www/large", ErrorCode.VOLUME_IN_USE);
     }

@@ -2,8 +2,8 @@ package dev.trivet.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.parallel.Workers;
 import dev.trivet.s3.SourceServer.Kind;
-import dev.trivet.transfer.Workers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -81,6 +81,17 @@ final class BlobCommandsTest {
   }
 
   @Test
+  void anUploadThatLeavesOutALinkFailsAfterCopyingTheRest(@TempDir Path tree) throws IOException {
+    Files.createSymbolicLink(tree.resolve("link"), Files.writeString(tree.resolve("file"), "text"));
+    node.putAll("linked", List.of("link/old"));
+
+    assertThat(node.run(1, "blob cp -r " + tree + " trivet:linked/"))
+        .contains("failed link: a bucket cannot hold", "1 copied");
+    assertThat(node.run(1, "blob sync --delete " + tree + " trivet:linked/"))
+        .contains("failed link", "1 unchanged, 0 deleted");
+  }
+
+  @Test
   void anInterruptedUploadSendsOnlyThePartsThatAreMissingOrChanged(@TempDir Path tree)
       throws IOException {
     byte[] content = InProcessNode.randomBytes(11 << 20);

@@ -3,8 +3,8 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.foreign.ForeignProgram;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.accesskeys.AccessKey;
-import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -69,6 +69,8 @@ public enum ForeignProgram {
   SQLITE("sqlite3", "sqlite3"),
   SSHD("sshd", "openssh-server"),
   SSH_KEYGEN("ssh-keygen", "openssh-client"),
+  STRACE("strace", "strace"),
+  XFS_IO("xfs_io", "xfsprogs"),
   TOFU("tofu", "opentofu", Source.CONDA_FORGE),
   JAVA_21("java21", "openjdk=21", Source.CONDA_FORGE),
   TRAEFIK("traefik", "traefik", Source.CONDA_FORGE);

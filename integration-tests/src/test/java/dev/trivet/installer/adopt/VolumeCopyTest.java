@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.archive.DirectoryMirror;
-import dev.trivet.archive.VolumeExport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.installer.compose.Program;
 import dev.trivet.installer.deployment.Steps;
@@ -356,7 +356,7 @@ final class VolumeCopyTest {
     @Override
     public long exportVolume(TrivetClient client, String volume, OutputStream tar)
         throws IOException {
-      return VolumeExport.write(client, volume, tar, System.out::println).getEntries();
+      return VolumeArchives.write(client, volume, tar, System.out::println).getEntries();
     }
   }
 }

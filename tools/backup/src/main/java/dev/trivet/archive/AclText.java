@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.files.posix.PosixAcl;
+import dev.trivet.tree.TreeEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -119,7 +120,7 @@ final class AclText {
     }
     throw new IOException(
         "an ACL names %s, which is not in %s: create the archive with --xattrs to keep the ids"
-            .formatted(ArchiveEntry.quoted(name), database));
+            .formatted(TreeEntry.quoted(name), database));
   }
 
   private static boolean isId(String text) {
@@ -127,6 +128,6 @@ final class AclText {
   }
 
   private static IOException malformed(String line) {
-    return new IOException("the ACL entry " + ArchiveEntry.quoted(line) + " is malformed");
+    return new IOException("the ACL entry " + TreeEntry.quoted(line) + " is malformed");
   }
 }

@@ -10,10 +10,16 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.posix.Modes;
+import dev.trivet.tree.FileSession;
+import dev.trivet.tree.TreeCopy;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeTarget;
+import dev.trivet.tree.VolumeMirror;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,7 +99,7 @@ public final class DirectoryMirror implements AutoCloseable {
     /** Its length does not depend on the state, so a map keeps its order. */
     @SuppressWarnings("EnumOrdinal") // The bytes do not outlive the process.
     ByteString in(State other) {
-      return ArchiveEntry.bytes((char) other.ordinal() + stamp);
+      return TreeEntry.bytes((char) other.ordinal() + stamp);
     }
 
     String device() {
@@ -106,7 +112,7 @@ public final class DirectoryMirror implements AutoCloseable {
           .longValue();
     }
 
-    boolean describes(ArchiveEntry entry) {
+    boolean describes(TreeEntry entry) {
       return entry.attributes().getChangeTimeNanos() == changeTimeNanos()
           && (entry.type() != Modes.REGULAR
               || !entry.hardLink().isEmpty()
@@ -117,7 +123,7 @@ public final class DirectoryMirror implements AutoCloseable {
   private final Path directory;
   private final InstantSource clock;
   private final FileSession session;
-  private final MirroredTree tree;
+  private final VolumeMirror tree;
 
   /** The {@link Listed} of each path of the last pass, parents first. */
   private DiskMap listed = new DiskMap();
@@ -132,7 +138,10 @@ public final class DirectoryMirror implements AutoCloseable {
     this.clock = clock;
     this.session = FileSession.open(client, volume, "trivet swarm adopt");
     try {
-      this.tree = new MirroredTree(session);
+      this.tree = new VolumeMirror(session);
+    } catch (IOException e) {
+      session.close();
+      throw new UncheckedIOException(e);
     } catch (RuntimeException e) {
       session.close();
       throw e;
@@ -168,7 +177,7 @@ public final class DirectoryMirror implements AutoCloseable {
       try (DiskMap before = listed) {
         listed = now;
         followRenames(before);
-        tree.retain(path -> now.contains(ArchiveEntry.bytes(path)));
+        tree.retain(path -> now.contains(TreeEntry.bytes(path)));
         writeChanged(before, changed);
       }
       afterListing.run();
@@ -205,7 +214,7 @@ public final class DirectoryMirror implements AutoCloseable {
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     try (OutputStream input = process.getOutputStream()) {
-      ArchiveEntry.bytes(path).writeTo(input);
+      TreeEntry.bytes(path).writeTo(input);
     }
     return awaitExit(process) == 0;
   }
@@ -227,7 +236,7 @@ public final class DirectoryMirror implements AutoCloseable {
         // Tar recognizes a hard link only if all its names are in one archive.
         boolean isLinked = !fields[0].equals("d") && !fields[1].equals("1");
         boolean isSteady = !isLinked && file.changeTimeNanos() < quietSinceNanos;
-        found.put(ArchiveEntry.bytes(fields[3]), file.in(isSteady ? State.STEADY : State.UNSTEADY));
+        found.put(TreeEntry.bytes(fields[3]), file.in(isSteady ? State.STEADY : State.UNSTEADY));
         if (fields[0].equals("d") || fields[0].equals("f")) {
           devices.putIfAbsent(file.device(), fields[3]);
         }
@@ -270,7 +279,7 @@ public final class DirectoryMirror implements AutoCloseable {
       return ByteString.EMPTY;
     }
     String stamp = Listed.of(value).stamp();
-    return ArchiveEntry.bytes(stamp.substring(0, stamp.indexOf(':', stamp.indexOf(':') + 1)));
+    return TreeEntry.bytes(stamp.substring(0, stamp.indexOf(':', stamp.indexOf(':') + 1)));
   }
 
   private void writeChanged(DiskMap before, Path file) throws IOException {
@@ -299,8 +308,8 @@ public final class DirectoryMirror implements AutoCloseable {
       CountingInputStream counted = new CountingInputStream(output);
       archive = counted;
       long sent;
-      try (TarReader reader = new TarReader(counted)) {
-        sent = tree.update(reader, (path, entry) -> noteRead(path, entry, synced));
+      try (TarReader reader = new TarReader(counted, 0)) {
+        sent = TreeCopy.run(reader, notingReads(synced)).dataBytes();
       }
       Optional<String> error =
           awaitExit(tar) == 0
@@ -315,8 +324,27 @@ public final class DirectoryMirror implements AutoCloseable {
     }
   }
 
-  private void noteRead(String path, ArchiveEntry entry, Set<String> synced) {
-    ByteString key = ArchiveEntry.bytes(path);
+  private TreeTarget notingReads(Set<String> synced) {
+    return new TreeTarget() {
+      @Override
+      public long add(TreeEntry entry) throws IOException {
+        long sent = tree.add(entry);
+        if (sent != LEFT_OUT) {
+          noteRead(entry, synced);
+        }
+        return sent;
+      }
+
+      @Override
+      public void finish() {
+        tree.finish();
+      }
+    };
+  }
+
+  private void noteRead(TreeEntry entry, Set<String> synced) {
+    String path = entry.path();
+    ByteString key = TreeEntry.bytes(path);
     Listed file = Listed.of(requireNonNull(listed.get(key)));
     if (file.describes(entry)) {
       boolean isSettled =
@@ -337,7 +365,7 @@ public final class DirectoryMirror implements AutoCloseable {
         if (!isCopied || !tree.contains(path)) {
           throw ErrorCode.CHECK_FAILED.exception(
               "%s in %s has changed during the copy; stop whatever writes there, and run the command again"
-                  .formatted(ArchiveEntry.quoted(path), directory));
+                  .formatted(TreeEntry.quoted(path), directory));
         }
       }
     }
@@ -374,8 +402,8 @@ public final class DirectoryMirror implements AutoCloseable {
 
   @Override
   public void close() {
-    session.close();
     tree.close();
+    session.close();
     listed.close();
   }
 }

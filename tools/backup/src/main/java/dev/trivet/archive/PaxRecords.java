@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import dev.trivet.files.posix.PosixAcl;
+import dev.trivet.tree.TreeEntry;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -89,7 +90,7 @@ final class PaxRecords {
   }
 
   static ByteString xattrName(String keyword) {
-    return ArchiveEntry.bytes(
+    return TreeEntry.bytes(
         keyword.substring(XATTR.length()).replace("%3D", "=").replace("%25", "%"));
   }
 }

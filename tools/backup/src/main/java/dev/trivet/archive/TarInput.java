@@ -2,6 +2,7 @@ package dev.trivet.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.trivet.tree.Range;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -140,13 +141,13 @@ final class TarInput extends TarArchiveInputStream {
   }
 
   /** Reads the map that precedes the data of a sparse file in format 1.0, and its padding. */
-  List<ArchiveEntry.Range> readSparseMap(long fileSize) throws IOException {
+  List<Range> readSparseMap(long fileSize) throws IOException {
     source.allowance = MAX_HEADER_BYTES;
-    List<ArchiveEntry.Range> ranges = new ArrayList<>();
+    List<Range> ranges = new ArrayList<>();
     long end = 0;
     long dataBytes = 0;
     for (long count = readNumber(); count > 0; count--) {
-      ArchiveEntry.Range range = new ArchiveEntry.Range(readNumber(), readNumber());
+      Range range = new Range(readNumber(), readNumber());
       if (range.offset() < end || range.length() > fileSize - range.offset()) {
         throw new IOException("the map of a sparse file is malformed");
       }

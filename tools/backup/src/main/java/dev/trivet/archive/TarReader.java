@@ -1,14 +1,18 @@
 package dev.trivet.archive;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.archive.ArchiveEntry.Range;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.PosixAcl;
+import dev.trivet.posix.FileLimits;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;
-import java.io.Closeable;
+import dev.trivet.tree.Range;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeSource;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,69 +31,150 @@ import org.jspecify.annotations.Nullable;
  * Reads the entries of a ustar, GNU or pax archive, which may be compressed. Methods throw {@code
  * INVALID_ARGUMENT} if it is truncated or malformed.
  */
-final class TarReader implements Closeable {
+public final class TarReader implements TreeSource {
   private static final byte VOLUME_LABEL = 'V';
   private static final int BUFFER_BYTES = 64 << 10;
+  private static final int MAX_PATH_BYTES = 64 << 10;
 
   private final InputStream in;
   private final TarInput tar;
+  private final int strippedComponents;
   private String lastPath = "";
+
+  /** The file of the last header; null before the first. */
+  private @Nullable Member current;
+
+  /** Whether {@link #requireArchive} has read the header that is to be returned next. */
+  private boolean isAhead;
 
   /** Within the current file, holes included. */
   private long position;
 
-  private long size;
-
   /** Whether the library returns only the data of the current file, without zeros for holes. */
   private boolean omitsHoles;
 
-  TarReader(InputStream source) throws IOException {
+  /** The link is empty unless it is a hard link. */
+  private record Member(
+      TarReader reader, Attributes attributes, String link, List<Xattr> xattrs, List<Range> data)
+      implements TreeFile {
+    @Override
+    public ByteString read(long offset, int length) {
+      return reader.read(offset, length);
+    }
+  }
+
+  /**
+   * Reads an archive as {@code tar --strip-components} extracts it.
+   *
+   * @param strippedComponents how many leading names to remove from each path, of which "." is one
+   */
+  public TarReader(InputStream source, int strippedComponents) throws IOException {
+    if (strippedComponents < 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--strip-components must not be negative, got " + strippedComponents);
+    }
+    this.strippedComponents = strippedComponents;
     in = Compression.decompress(source);
     tar = new TarInput(in);
   }
 
-  /** Returns null at the end. The previous entry's data must have been read. */
-  @Nullable ArchiveEntry next() {
+  /** Fails before anything is written if the input does not begin like an archive. */
+  void requireArchive() {
+    advance();
+    isAhead = true;
+  }
+
+  @Override
+  public @Nullable TreeEntry next() {
+    while (true) {
+      if (!isAhead) {
+        advance();
+      }
+      isAhead = false;
+      if (current == null) {
+        return null;
+      }
+      String path = normalized(lastPath);
+      if (strippedComponents == 0 || !path.equals(TreeEntry.ROOT)) {
+        return new TreeEntry(
+            path, current, current.link().isEmpty() ? "" : normalized(current.link()));
+      }
+      if (!Modes.isDirectory(current.attributes())) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "--strip-components %d leaves nothing of the file %s; strip fewer, or remove it from the archive"
+                .formatted(strippedComponents, TreeEntry.quoted(lastPath)));
+      }
+    }
+  }
+
+  /** As in tar, a leading slash is dropped, and so are the components to strip. */
+  private String normalized(String path) {
+    if (path.length() > MAX_PATH_BYTES) {
+      throw rejected("a path has more than " + MAX_PATH_BYTES + " bytes");
+    }
+    StringBuilder result = new StringBuilder(TreeEntry.ROOT);
+    int toStrip = strippedComponents;
+    for (String name : path.split("/", -1)) {
+      if (name.equals("..")) {
+        throw rejected("a path must not contain '..'");
+      }
+      if (name.length() > FileLimits.MAX_NAME_BYTES || name.contains("\0")) {
+        throw rejected(
+            "a name has at most " + FileLimits.MAX_NAME_BYTES + " bytes, and no zero byte");
+      }
+      if (!name.isEmpty() && toStrip > 0) {
+        toStrip--;
+      } else if (!name.isEmpty() && !name.equals(".")) {
+        result.append('/').append(name);
+      }
+    }
+    return result.toString();
+  }
+
+  private TrivetException rejected(String reason) {
+    return ErrorCode.INVALID_ARGUMENT.exception(
+        "cannot import " + TreeEntry.quoted(lastPath) + ": " + reason);
+  }
+
+  private void advance() {
     try {
-      // The library would read a hole at the end of the file, however large.
-      var _ = tar.skip(omitsHoles ? 0 : size - position);
+      if (current != null) {
+        skipRest(current);
+      }
       TarArchiveEntry header = tar.next();
       while (header != null && header.getLinkFlag() == VOLUME_LABEL) {
         header = tar.next();
       }
       if (header == null) {
         requireEnd();
-        return null;
       }
-      ArchiveEntry entry = convert(header, tar.paxRecords());
+      current = header == null ? null : convert(header, tar.paxRecords());
       position = 0;
-      size = entry.type() == Modes.REGULAR ? entry.attributes().getSizeBytes() : 0;
-      return entry;
     } catch (IOException | IllegalArgumentException | ArithmeticException e) {
       throw unreadable(e);
     }
   }
 
-  /** Reads the current file's data, at ascending offsets. */
-  void read(long fileOffset, byte[] buffer, int offset, int length) {
+  private void skipRest(Member file) throws IOException {
+    for (Range range : file.data()) {
+      long start = Math.max(position, range.offset());
+      file.copyTo(new Range(start, Math.max(0, range.end() - start)), (_, _) -> {});
+    }
+    // The library would read a hole at the end of the file, however large.
+    var _ = tar.skip(omitsHoles ? 0 : file.attributes().getSizeBytes() - position);
+  }
+
+  private ByteString read(long fileOffset, int length) {
     try {
       tar.skipNBytes(omitsHoles ? 0 : fileOffset - position);
-      if (tar.readNBytes(buffer, offset, length) < length) {
+      byte[] bytes = new byte[length];
+      if (tar.readNBytes(bytes, 0, length) < length) {
         throw new EOFException();
       }
       position = fileOffset + length;
+      return UnsafeByteOperations.unsafeWrap(bytes);
     } catch (IOException e) {
       throw unreadable(e);
-    }
-  }
-
-  /** Reads and drops the data of the current entry. */
-  void discard(ArchiveEntry entry) {
-    byte[] buffer = new byte[BUFFER_BYTES];
-    for (Range range : entry.data()) {
-      for (long at = range.offset(); at < range.end(); at += buffer.length) {
-        read(at, buffer, 0, (int) Math.min(buffer.length, range.end() - at));
-      }
     }
   }
 
@@ -115,7 +200,7 @@ final class TarReader implements Closeable {
   }
 
   private TrivetException unreadable(Exception cause) {
-    String place = lastPath.isEmpty() ? "" : " at or after " + ArchiveEntry.quoted(lastPath);
+    String place = lastPath.isEmpty() ? "" : " at or after " + TreeEntry.quoted(lastPath);
     if (cause instanceof EOFException || tar.isExhausted()) {
       return ErrorCode.INVALID_ARGUMENT.exception(
           tar.isArchive()
@@ -130,7 +215,7 @@ final class TarReader implements Closeable {
         cause);
   }
 
-  private ArchiveEntry convert(TarArchiveEntry header, Map<String, String> pax) throws IOException {
+  private Member convert(TarArchiveEntry header, Map<String, String> pax) throws IOException {
     lastPath =
         pax.getOrDefault(
             PaxRecords.SPARSE_NAME, pax.getOrDefault(PaxRecords.PATH, header.getName()));
@@ -156,7 +241,7 @@ final class TarReader implements Closeable {
       if (link.isEmpty()) {
         throw new IOException("a hard link has no target");
       }
-      return new ArchiveEntry(lastPath, attributes.build(), link, List.of(), data);
+      return new Member(this, attributes.build(), link, List.of(), data);
     }
     switch (type) {
       case Modes.REGULAR -> {
@@ -166,7 +251,7 @@ final class TarReader implements Closeable {
                 : header.getRealSize());
         data = omitsHoles ? tar.readSparseMap(attributes.getSizeBytes()) : data(header);
       }
-      case Modes.SYMBOLIC_LINK -> attributes.setSymlinkTarget(ArchiveEntry.bytes(link));
+      case Modes.SYMBOLIC_LINK -> attributes.setSymlinkTarget(TreeEntry.bytes(link));
       case Modes.BLOCK_DEVICE, Modes.CHARACTER_DEVICE -> {
         long major = within(header.getDevMajor(), 12, "major device number");
         long minor = within(header.getDevMinor(), 20, "minor device number");
@@ -174,7 +259,7 @@ final class TarReader implements Closeable {
       }
       default -> {}
     }
-    return new ArchiveEntry(lastPath, attributes.build(), "", xattrs(pax), data);
+    return new Member(this, attributes.build(), "", xattrs(pax), data);
   }
 
   /** 0 if the entry has none. */
@@ -201,7 +286,7 @@ final class TarReader implements Closeable {
       default ->
           throw new IOException(
               "entries of type %s, as in incremental or multi-volume archives, are not supported"
-                  .formatted(ArchiveEntry.quoted(Character.toString(header.getLinkFlag() & 0xff))));
+                  .formatted(TreeEntry.quoted(Character.toString(header.getLinkFlag() & 0xff))));
     };
   }
 
@@ -220,7 +305,7 @@ final class TarReader implements Closeable {
     pax.forEach(
         (keyword, value) -> {
           if (keyword.startsWith(PaxRecords.XATTR)) {
-            values.put(PaxRecords.xattrName(keyword), ArchiveEntry.bytes(value));
+            values.put(PaxRecords.xattrName(keyword), TreeEntry.bytes(value));
           }
         });
     for (Map.Entry<ByteString, String> kind : PaxRecords.ACLS.entrySet()) {

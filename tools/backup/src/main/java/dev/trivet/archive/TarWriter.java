@@ -2,47 +2,66 @@ package dev.trivet.archive;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.trivet.archive.ArchiveEntry.Range;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Xattr;
+import dev.trivet.tree.Range;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeTarget;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /** Writes a pax archive with GNU tar's keywords for sparse files (format 1.0) and attributes. */
-final class TarWriter {
-  /** GNU tar needs every range of a sparse file, except the last, to be whole blocks. */
-  static final int BLOCK_BYTES = 512;
-
+public final class TarWriter implements TreeTarget {
   private static final int MAX_NAME_BYTES = TarConstants.NAMELEN - 1;
 
   private final OutputStream out;
   private final TarArchiveOutputStream tar;
+  private final Consumer<String> warnings;
 
-  /** Writes one range of a file. */
-  interface Content {
-    void copy(Range range, OutputStream out) throws IOException;
-  }
-
-  TarWriter(OutputStream out) {
+  /**
+   * Begins an archive.
+   *
+   * @param warnings gets a warning for each socket, which tar cannot store
+   */
+  public TarWriter(OutputStream out, Consumer<String> warnings) {
     this.out = out;
+    this.warnings = warnings;
     tar = new TarArchiveOutputStream(out, TarConstants.DEFAULT_BLKSIZE, ISO_8859_1.name());
     tar.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
   }
 
-  void write(ArchiveEntry entry, Content content) throws IOException {
+  @Override
+  public long add(TreeEntry entry) throws IOException {
+    if (entry.type() == Modes.SOCKET) {
+      warnings.accept("the socket " + TreeEntry.quoted(entry.path()) + " is left out");
+      return LEFT_OUT;
+    }
+    try {
+      return write(entry);
+    } catch (TrivetException e) {
+      throw e.code()
+          .exception("cannot export " + TreeEntry.quoted(entry.path()) + ": " + e.getMessage(), e);
+    }
+  }
+
+  private long write(TreeEntry entry) throws IOException {
     Attributes attributes = entry.attributes();
     Map<String, String> pax = new LinkedHashMap<>();
-    long dataBytes = entry.data().stream().mapToLong(Range::length).sum();
     byte kind = kind(entry);
+    List<Range> data = kind == TarConstants.LF_NORMAL ? entry.file().data() : List.of();
+    long dataBytes = data.stream().mapToLong(Range::length).sum();
     byte[] sparseMap = {};
     String name;
     if (kind == TarConstants.LF_NORMAL && dataBytes < attributes.getSizeBytes()) {
@@ -50,10 +69,10 @@ final class TarWriter {
       pax.put("GNU.sparse.minor", "0");
       pax.put(PaxRecords.SPARSE_NAME, entry.path());
       pax.put(PaxRecords.SPARSE_SIZE, Long.toString(attributes.getSizeBytes()));
-      sparseMap = sparseMap(entry);
+      sparseMap = sparseMap(data, attributes.getSizeBytes());
       name = "./GNUSparseFile.0/" + attributes.getInode();
     } else {
-      name = fitted(entry.path(), PaxRecords.PATH, pax);
+      name = fitted(entry.path() + (entry.isDirectory() ? "/" : ""), PaxRecords.PATH, pax);
     }
     TarArchiveEntry header = header(name, kind, attributes);
     header.setSize(sparseMap.length + dataBytes);
@@ -65,25 +84,29 @@ final class TarWriter {
     pax.put("mtime", seconds(attributes.getModifyTimeNanos()));
     pax.put("atime", seconds(attributes.getAccessTimeNanos()));
     PaxRecords.putBirthTime(pax, attributes.getBirthTimeNanos());
-    addXattrs(entry, pax);
+    if (entry.hardLink().isEmpty()) {
+      addXattrs(entry, pax);
+    }
     writePax(pax);
 
     tar.putArchiveEntry(header);
     tar.write(sparseMap);
-    for (Range range : entry.data()) {
-      content.copy(range, tar);
+    for (Range range : data) {
+      entry.file().copyTo(range, (_, bytes) -> bytes.writeTo(tar));
     }
     tar.closeArchiveEntry();
+    return dataBytes;
   }
 
   /** Writes the end marker. An archive without it is recognized as truncated. */
-  void finish() throws IOException {
+  @Override
+  public void finish() throws IOException {
     tar.finish();
     // The library does not pass a flush on.
     out.flush();
   }
 
-  private static byte kind(ArchiveEntry entry) {
+  private static byte kind(TreeEntry entry) {
     if (!entry.hardLink().isEmpty()) {
       return TarConstants.LF_LINK;
     }
@@ -119,8 +142,8 @@ final class TarWriter {
     return name.substring(0, MAX_NAME_BYTES - 1) + "_";
   }
 
-  private static void addXattrs(ArchiveEntry entry, Map<String, String> pax) {
-    for (Xattr xattr : entry.xattrs()) {
+  private static void addXattrs(TreeEntry entry, Map<String, String> pax) {
+    for (Xattr xattr : entry.file().xattrs()) {
       pax.put(PaxRecords.xattrKeyword(xattr.getName()), xattr.getValue().toString(ISO_8859_1));
       String aclKeyword = PaxRecords.ACLS.get(xattr.getName());
       PosixAcl acl = aclKeyword == null ? null : PosixAcl.parse(xattr.getValue());
@@ -142,14 +165,15 @@ final class TarWriter {
   }
 
   /** The number of ranges, then each offset and length. An empty range marks the file's end. */
-  private static byte[] sparseMap(ArchiveEntry entry) {
-    StringBuilder map = new StringBuilder().append(entry.data().size() + 1).append('\n');
-    for (Range range : entry.data()) {
+  private static byte[] sparseMap(List<Range> data, long size) {
+    StringBuilder map = new StringBuilder().append(data.size() + 1).append('\n');
+    for (Range range : data) {
       map.append(range.offset()).append('\n').append(range.length()).append('\n');
     }
-    map.append(entry.attributes().getSizeBytes()).append("\n0\n");
+    map.append(size).append("\n0\n");
     return Arrays.copyOf(
-        map.toString().getBytes(ISO_8859_1), Math.ceilDiv(map.length(), BLOCK_BYTES) * BLOCK_BYTES);
+        map.toString().getBytes(ISO_8859_1),
+        Math.ceilDiv(map.length(), Range.BLOCK_BYTES) * Range.BLOCK_BYTES);
   }
 
   private static String seconds(long nanos) {

@@ -1,10 +1,9 @@
 /**
- * Volumes as tar archives, through the client API and without a mount.
+ * Tar archives as a source and a target of {@link dev.trivet.tree.TreeCopy}.
  *
- * <p>Start reading at {@link dev.trivet.archive.VolumeExport} and {@link
- * dev.trivet.archive.VolumeImport}. {@code TarWriter} and {@code TarReader} add to Commons Compress
- * what GNU tar needs: writing sparse files, binary attributes, and ACLs. Nothing here touches a
- * local file that an archive names.
+ * <p>Start reading at {@link dev.trivet.archive.VolumeArchives}. {@code TarWriter} and {@code
+ * TarReader} add to Commons Compress what GNU tar needs: writing sparse files, binary attributes,
+ * and ACLs.
  */
 @NullMarked
 package dev.trivet.archive;

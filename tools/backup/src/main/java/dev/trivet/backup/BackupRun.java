@@ -1,10 +1,10 @@
 package dev.trivet.backup;
 
 import dev.trivet.backup.repository.Progress;
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RunUpdate;

@@ -11,7 +11,6 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.repository.StoredFile;
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.transfer.ChunkReader;
@@ -21,6 +20,7 @@ import dev.trivet.backup.transfer.Spool;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupPart;
@@ -360,7 +360,7 @@ public final class BackupTransfer {
   private void sendContent() {
     repository.progress().expect(unsentBytes);
     sendBatch();
-    Workers.drain(
+    Workers.forEach(
         spool.payloads(),
         chunk -> {
           byte[] rows = chunk.toByteArray();
@@ -369,7 +369,7 @@ public final class BackupTransfer {
         });
     Iterable<Piece> pieces =
         FluentIterable.from(draft.unsentExtents()).transformAndConcat(this::missingPieces);
-    Workers.drain(() -> groups(Iterators.peekingIterator(pieces.iterator())), this::send);
+    Workers.forEach(() -> groups(Iterators.peekingIterator(pieces.iterator())), this::send);
   }
 
   /** Small pieces are read together, because a request costs more than their bytes do. */

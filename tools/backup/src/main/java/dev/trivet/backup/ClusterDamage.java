@@ -1,9 +1,9 @@
 package dev.trivet.backup;
 
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.common.LostRanges;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.ExtentRanges;
 import dev.trivet.proto.backup.ExtentSize;
 import java.util.ArrayList;

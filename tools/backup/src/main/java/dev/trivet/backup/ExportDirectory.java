@@ -1,40 +1,35 @@
 package dev.trivet.backup;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.PendingFiles;
+import dev.trivet.localio.RawPaths;
+import dev.trivet.tree.DirectoryWriter;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A local directory that blobs or keys are written to. Files and directories are private to their
  * owner, and a file appears only once it is complete. Symbolic links below the directory are never
- * followed, with the same limit as in {@link LocalTarget}.
+ * followed, with the same limit as in {@link DirectoryWriter}.
  */
-final class ExportDirectory {
+final class ExportDirectory implements AutoCloseable {
   /** Writes a file's bytes in order. */
   interface Content {
-    void writeTo(Consumer<ByteString> sink);
+    void writeTo(OutputStream out) throws IOException;
   }
 
   private final Path root;
   private final PathRestore.Existing existing;
-
-  /** The directory of the last file, whose names are not durable yet. */
-  private @Nullable Path unsynced;
+  private final PendingFiles files = new PendingFiles();
 
   ExportDirectory(Path root, PathRestore.Existing existing) {
     ContainerFiles.requirePersistent(root);
@@ -50,7 +45,7 @@ final class ExportDirectory {
   boolean check(List<ByteString> path, boolean isDirectory) {
     Path at = root;
     for (int depth = 1; depth <= path.size(); depth++) {
-      at = at.resolve(LocalTarget.pathOf(path.get(depth - 1)));
+      at = RawPaths.child(at, path.get(depth - 1));
       if (!Files.exists(at, NOFOLLOW_LINKS)) {
         return false;
       }
@@ -74,21 +69,12 @@ final class ExportDirectory {
     var _ = check(path, /* isDirectory= */ true);
     Path directory = root;
     for (ByteString name : path) {
-      directory = directory.resolve(LocalTarget.pathOf(name));
+      directory = RawPaths.child(directory, name);
     }
     try {
-      Path oldest = directory;
-      while (!Files.isDirectory(oldest)) {
-        oldest = requireNonNull(oldest.getParent());
-      }
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      for (Path made = directory; !made.equals(oldest); made = requireNonNull(made.getParent())) {
-        sync(requireNonNull(made.getParent()));
-      }
+      files.createDirectories(directory, PendingFiles.permissions(0700));
     } catch (IOException e) {
-      throw LocalTarget.failure(directory, e);
+      throw PathRestore.failure(e);
     }
     return directory;
   }
@@ -103,47 +89,38 @@ final class ExportDirectory {
       return false;
     }
     Path directory = makeDirectory(path.subList(0, path.size() - 1));
-    Path file = directory.resolve(LocalTarget.pathOf(path.getLast()));
-    Path temporary = directory.resolve(LocalTarget.pathOf(PathRestore.temporaryName()));
-    if (!directory.equals(unsynced)) {
-      finish();
-      unsynced = directory;
-    }
     try {
-      try (FileChannel channel = LocalTarget.createPrivate(temporary)) {
-        AtomicLong offset = new AtomicLong();
-        content.writeTo(
-            bytes ->
-                LocalTarget.write(
-                    channel, offset.getAndAdd(bytes.size()), bytes.asReadOnlyByteBuffer()));
-        if (modifiedMillis != 0) {
-          Files.setLastModifiedTime(temporary, FileTime.fromMillis(modifiedMillis));
-        }
-        channel.force(true);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
-      } finally {
-        Files.deleteIfExists(temporary);
-      }
+      files.putFile(
+          RawPaths.child(directory, path.getLast()),
+          /* replaces= */ true,
+          /* isPrivate= */ true,
+          out -> content.writeTo(Channels.newOutputStream(out)),
+          part -> {
+            if (modifiedMillis != 0) {
+              Files.setLastModifiedTime(part, FileTime.fromMillis(modifiedMillis));
+            }
+          });
     } catch (IOException e) {
-      throw LocalTarget.failure(file, e);
+      throw PathRestore.failure(e);
     }
     return true;
   }
 
   /** Makes all files durable. */
   void finish() {
-    if (unsynced != null) {
-      sync(unsynced);
+    try {
+      files.commit();
+    } catch (IOException e) {
+      throw PathRestore.failure(e);
     }
   }
 
-  private static void sync(Path directory) {
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
+  @Override
+  public void close() {
+    try {
+      files.close();
     } catch (IOException e) {
-      throw LocalTarget.failure(directory, e);
+      throw PathRestore.failure(e);
     }
   }
 

@@ -1,22 +1,18 @@
 package dev.trivet.backup;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.backup.format.Salvaged;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.ExtentSize;
+import dev.trivet.tree.TreeFile;
+import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /** Reads ranges of a backup's extents, and keeps the last few pieces. Not thread-safe. */
 final class ExtentPieces {
   private static final int CACHED_PIECES = 8;
-
-  /** Receives bytes, and their offset in the range that is read. */
-  interface Sink {
-    void accept(long offset, ByteString bytes);
-  }
 
   private record Key(ExtentSize extent, int number) {}
 
@@ -29,8 +25,11 @@ final class ExtentPieces {
     this.progress = progress;
   }
 
-  /** Passes the bytes on in order. Throws REPOSITORY_DAMAGED before the first that is lost. */
-  void read(ExtentSize extent, long start, long length, Sink sink) {
+  /**
+   * Passes the bytes on in order, with their offsets in the range. Throws REPOSITORY_DAMAGED before
+   * the first that is lost.
+   */
+  void read(ExtentSize extent, long start, long length, TreeFile.Sink sink) throws IOException {
     if (start + length > extent.getSizeBytes()) {
       throw ErrorCode.REPOSITORY_DAMAGED.exception(
           "the backup refers to data that its index does not list");

@@ -18,6 +18,8 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.blobs.Extent;
 import dev.trivet.proto.blobs.Piece;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -73,11 +75,7 @@ public final class LocalExport implements AutoCloseable {
       keys.forEach(
           (key, value) ->
               write(
-                  key,
-                  List.of(ExportNames.encode(key)),
-                  /* isEncoded= */ true,
-                  0,
-                  sink -> sink.accept(value)));
+                  key, List.of(ExportNames.encode(key)), /* isEncoded= */ true, 0, value::writeTo));
       keys.nameLostKeys(index.end().getKeys(), losses);
     }
     return finish();
@@ -193,7 +191,7 @@ public final class LocalExport implements AutoCloseable {
           path,
           isEncoded,
           blob.object().getManifest().getModifiedMillis(),
-          sink -> read(blob, pieces, sink));
+          out -> read(blob, pieces, out));
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
         throw e;
@@ -202,8 +200,9 @@ public final class LocalExport implements AutoCloseable {
     }
   }
 
-  private void read(SavedBucket.Blob blob, ExtentPieces pieces, Consumer<ByteString> sink) {
-    sink.accept(blob.object().getInlineContent());
+  private void read(SavedBucket.Blob blob, ExtentPieces pieces, OutputStream out)
+      throws IOException {
+    blob.object().getInlineContent().writeTo(out);
     for (Piece piece : blob.pieces()) {
       Extent extent = piece.getExtent();
       repository.progress().expect(piece.getLength());
@@ -211,7 +210,7 @@ public final class LocalExport implements AutoCloseable {
           RowData.sizeOf(extent.getId(), extent.getSizeBytes()),
           piece.getOffset(),
           piece.getLength(),
-          (_, bytes) -> sink.accept(bytes));
+          (_, bytes) -> bytes.writeTo(out));
     }
   }
 
@@ -225,7 +224,7 @@ public final class LocalExport implements AutoCloseable {
     if (fullName != null) {
       List<ByteString> beside = new ArrayList<>(path);
       beside.set(path.size() - 1, fullName);
-      var _ = target.write(beside, modifiedMillis, sink -> sink.accept(name));
+      var _ = target.write(beside, modifiedMillis, name::writeTo);
     }
     if (target.write(path, modifiedMillis, content)) {
       report.setRestoredFiles(report.getRestoredFiles() + 1);
@@ -246,5 +245,6 @@ public final class LocalExport implements AutoCloseable {
     parts.close();
     chunks.close();
     reader.close();
+    target.close();
   }
 }

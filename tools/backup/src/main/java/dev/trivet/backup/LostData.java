@@ -1,6 +1,7 @@
 package dev.trivet.backup;
 
 import com.google.common.collect.Iterables;
+import com.google.common.graph.Traverser;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.localio.DiskMap;
@@ -10,7 +11,6 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /** Names the files and blobs whose data an incomplete backup lacks. */
@@ -65,16 +65,15 @@ public final class LostData {
 
   private static void nameFiles(SavedVolume volume, DiskMap ofFiles, Consumer<String> sink) {
     Section section = volume.section();
-    volume.walk(
-        Map.of(),
-        section,
-        (_, file) -> {
-          if (volume.lacksDataOf(file)) {
-            volume.lostExtents(file).forEach(ofFiles::add);
-            sink.accept(nameOf(section, file));
-          }
-          return file.isDirectory() ? section : null;
-        });
+    Traverser<SavedFile> files =
+        Traverser.forTree(
+            file -> file.isDirectory() ? () -> volume.children(file, _ -> true) : List.of());
+    for (SavedFile file : files.depthFirstPreOrder(volume.root())) {
+      if (volume.lacksDataOf(file)) {
+        volume.lostExtents(file).forEach(ofFiles::add);
+        sink.accept(nameOf(section, file));
+      }
+    }
     if (ofFiles.size() < volume.lostExtentCount()) {
       sink.accept("data of snapshots or deleted files of " + Sections.describe(section));
     }

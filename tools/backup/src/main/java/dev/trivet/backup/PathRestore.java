@@ -1,20 +1,26 @@
 package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.archive.FileSession;
-import dev.trivet.backup.TargetDirectory.Kind;
-import dev.trivet.backup.format.ContentReader;
-import dev.trivet.backup.format.SavedSection;
 import dev.trivet.backup.repository.Repository;
-import dev.trivet.backup.transfer.ChunkReader;
-import dev.trivet.backup.transfer.Spool;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.DiskMap;
+import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.RawPaths;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
-import dev.trivet.proto.backup.Section;
+import dev.trivet.tree.DirectoryWriter;
+import dev.trivet.tree.FileSession;
+import dev.trivet.tree.TreeCopy;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeTarget;
+import dev.trivet.tree.TreeWalk;
+import dev.trivet.tree.VolumeWriter;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,8 +29,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,13 +50,7 @@ public final class PathRestore implements AutoCloseable {
   private final String volumeName;
   private final Set<List<String>> paths = new LinkedHashSet<>();
   private final Existing existing;
-  private final ChunkReader chunks = new ChunkReader(chunk -> salvage().rows(chunk));
-  private final Spool parts = new Spool();
-
-  /** Null until it is needed, so that its listing is later than the choice of a backup. */
-  private @Nullable ContentReader reader;
-
-  private @Nullable Salvage salvage;
+  private final BackupFiles files;
 
   /**
    * @param paths from the volume's root, with or without a leading slash or "VOLUME:/"
@@ -63,6 +61,7 @@ public final class PathRestore implements AutoCloseable {
     this.volumeName = volume;
     paths.forEach(path -> this.paths.add(namesOf(path, volume)));
     this.existing = existing;
+    this.files = new BackupFiles(repository);
   }
 
   private static List<String> namesOf(String argument, String volume) {
@@ -77,14 +76,6 @@ public final class PathRestore implements AutoCloseable {
     }
     names.removeIf(name -> name.isEmpty() || name.equals("."));
     return names;
-  }
-
-  private Salvage salvage() {
-    if (salvage == null) {
-      reader = repository.reader();
-      salvage = new Salvage(reader);
-    }
-    return salvage;
   }
 
   /** Whether the volume's root has any name that is readable. */
@@ -111,37 +102,27 @@ public final class PathRestore implements AutoCloseable {
 
   /** Whether the paths, which the backup must have, may hold anything but directories. */
   public boolean hasFilesIn(BackupSummary backup) {
-    try (SavedVolume volume = volumeOf(backup)) {
-      AtomicBoolean hasFiles = new AtomicBoolean();
-      volume.walk(
-          select(backup, volume),
-          hasFiles,
-          (found, file) -> {
-            found.compareAndSet(false, !file.isDirectory());
-            return found.get() ? null : found;
-          });
-      return hasFiles.get() || volume.mayLackNames();
+    try (SavedVolume volume = volumeOf(backup);
+        TreeWalk walk = new TreeWalk(files.root(volume, select(backup, volume)))) {
+      for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+        if (!entry.isDirectory()) {
+          return true;
+        }
+      }
+      return volume.mayLackNames();
+    } catch (IOException e) {
+      throw failure(e);
     }
   }
 
   private SavedVolume volumeOf(BackupSummary backup) {
-    for (SavedSection each : repository.openIndex(backup).sections()) {
-      Section section = each.section();
-      if (section.getKind() == Section.Kind.VOLUME && section.getName().equals(volumeName)) {
-        return new SavedVolume(section, salvage().parts(each, parts), chunks);
-      }
-    }
-    throw ErrorCode.VOLUME_NOT_FOUND.exception(
-        "backup " + backup.getId() + " has no volume " + volumeName);
+    return files.volume(backup, volumeName);
   }
 
   /** The directories of which only some names are wanted, by inode. */
   private Map<Long, Set<ByteString>> select(BackupSummary backup, SavedVolume volume) {
-    String source = "volume " + volumeName + " in backup " + backup.getId();
-    if (volume.isBeingRolledBack()) {
-      throw ErrorCode.RESTORE_REFUSED.exception(
-          source + " was being rolled back, so it can be restored only as a whole");
-    }
+    String source = BackupFiles.describe(backup, volumeName);
+    volume.requireOneState(source);
     Map<Long, Set<ByteString>> only = new HashMap<>();
     for (List<String> path : paths) {
       // A path below another one must not narrow it.
@@ -184,50 +165,51 @@ public final class PathRestore implements AutoCloseable {
 
   /** Creates the volume if it does not exist. It must not be mounted. */
   public RestoreReport intoVolume(BackupSummary backup, TrivetClient client, String name) {
-    try (SavedVolume volume = volumeOf(backup);
-        DiskMap linked = new DiskMap()) {
+    try (SavedVolume volume = volumeOf(backup)) {
       Copy copy = new Copy(backup, volume);
       boolean isNew = FileSession.createVolumeIfAbsent(client, name);
-      try (FileSession session = FileSession.open(client, name, "trivet backup restore")) {
+      try (FileSession session = FileSession.open(client, name, "trivet backup restore");
+          VolumeWriter target = new VolumeWriter(session)) {
         // Another client may have used a new volume before this session began.
-        boolean isFresh =
-            isNew && session.list(FileSession.ROOT, ByteString.EMPTY).getEntriesCount() == 0;
-        return copy.into(new VolumeTarget(session, copy.contents, linked).root(isFresh));
+        return copy.into(target, /* isFresh= */ isNew && session.isEmpty());
       }
+    } catch (IOException e) {
+      throw failure(e);
     }
   }
 
   /** Creates the directory if it does not exist. Needs no cluster. */
   public RestoreReport intoDirectory(BackupSummary backup, Path directory) {
-    try (SavedVolume volume = volumeOf(backup);
-        DiskMap linked = new DiskMap()) {
+    try (SavedVolume volume = volumeOf(backup)) {
       Copy copy = new Copy(backup, volume);
-      return copy.into(
-          new LocalTarget(copy.contents, linked, repository.progress()::note).root(directory));
+      ContainerFiles.requirePersistent(directory);
+      Path root = Files.exists(directory) ? directory.toRealPath() : directory;
+      try (DirectoryWriter target =
+          new DirectoryWriter(root, DirectoryWriter.Keeps.EVERYTHING, RawPaths::linkTarget, copy)) {
+        return copy.into(target, /* isFresh= */ false);
+      }
+    } catch (IOException e) {
+      throw failure(e);
     }
   }
 
-  static ByteString temporaryName() {
-    return ByteString.copyFromUtf8(
-        ".trivet-restore-%016x".formatted(ThreadLocalRandom.current().nextLong()));
+  static TrivetException failure(IOException cause) {
+    return ErrorCode.LOCAL_IO.exception(
+        "cannot write " + LostData.printable(FileErrors.describe(cause)), cause);
   }
 
   @Override
   public void close() {
-    chunks.close();
-    parts.close();
-    if (reader != null) {
-      reader.close();
-    }
+    files.close();
   }
 
   /** The restore from one backup. */
-  private final class Copy implements SavedVolume.Visitor<TargetDirectory> {
-    final FileContents contents;
+  private final class Copy implements DirectoryWriter.Listener {
     private final SavedVolume volume;
     private final Map<Long, Set<ByteString>> only;
     private final RestoreReport.Builder report = RestoreReport.newBuilder();
     private final Losses losses = new Losses(report);
+    private final Set<String> warned = new HashSet<>();
 
     /** Whether all names of some directory are wanted. */
     private boolean hasWholeDirectory;
@@ -235,85 +217,112 @@ public final class PathRestore implements AutoCloseable {
     Copy(BackupSummary backup, SavedVolume volume) {
       this.volume = volume;
       only = select(backup, volume);
-      contents = new FileContents(repository, salvage(), volume);
       report.setBackupId(backup.getId());
     }
 
-    RestoreReport into(TargetDirectory root) {
-      volume.walk(
-          only,
-          root,
-          (parent, file) ->
-              check(parent, file) == Kind.DIRECTORY ? parent.open(file.name()) : null);
-      try {
-        volume.walk(only, root, this);
+    /** A directory that exists keeps its attributes, except for the root of a fresh volume. */
+    RestoreReport into(TreeTarget.Browsable target, boolean isFresh) throws IOException {
+      TreeFile root = files.root(volume, only);
+      try (TreeWalk walk = new TreeWalk(root)) {
+        for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+          if (!exists(target, entry)) {
+            walk.skipContent();
+          }
+        }
+      }
+      TreeTarget selecting =
+          new TreeTarget() {
+            @Override
+            public long add(TreeEntry entry) throws IOException {
+              return restore(target, entry, isFresh);
+            }
+
+            @Override
+            public void finish() throws IOException {
+              target.finish();
+            }
+          };
+      try (TreeWalk walk = new TreeWalk(root)) {
+        report.setRestoredFiles(TreeCopy.run(walk, selecting).files());
+      } catch (IOException e) {
+        throw partly(failure(e));
       } catch (TrivetException e) {
-        throw e.code().exception(e.getMessage() + "; some files may have been restored", e);
+        throw partly(e);
       }
       if (volume.mayLackNames() && hasWholeDirectory) {
         losses.add("perhaps some files of volume " + volumeName + ", and their names");
       }
-      losses.blame(salvage());
+      losses.blame(files.salvage());
       return Losses.requireAnything(report.build());
     }
 
-    /** What is in the file's place. Throws if it is in the way. */
-    private Kind check(TargetDirectory parent, SavedFile file) {
-      if (file.isStandIn() && !file.isDirectory()) {
-        return Kind.ABSENT;
+    private static TrivetException partly(TrivetException e) {
+      return e.code().exception(e.getMessage() + "; some files may have been restored", e);
+    }
+
+    /** Whether the target has the entry's path. Throws if that is in the way. */
+    private boolean exists(TreeTarget.Browsable target, TreeEntry entry) throws IOException {
+      SavedFile file = SavedTree.savedOf(entry.file());
+      int type = file.isStandIn() && !file.isDirectory() ? 0 : target.typeAt(entry.path());
+      if (type == 0) {
+        return false;
       }
-      Kind kind = parent.kindOf(file.name());
-      if (kind == Kind.OTHER && file.isDirectory()) {
+      if (type != Modes.DIRECTORY && file.isDirectory()) {
         throw ErrorCode.NOT_A_DIRECTORY.exception(
             file.path()
                 + " is a directory in the backup, but a file or symbolic link in the target");
       }
-      if (kind == Kind.DIRECTORY && !file.isDirectory()) {
+      if (type == Modes.DIRECTORY && !file.isDirectory()) {
         throw ErrorCode.IS_A_DIRECTORY.exception(
             file.path() + " is a directory in the target, but not in the backup");
       }
-      if (kind == Kind.OTHER && existing == Existing.FAIL) {
+      if (type != Modes.DIRECTORY && existing == Existing.FAIL) {
         throw ErrorCode.ENTRY_EXISTS.exception(file.path() + " exists in the target");
       }
-      return kind;
+      return true;
     }
 
-    @Override
-    public @Nullable TargetDirectory visit(TargetDirectory parent, SavedFile file) {
-      Kind kind = check(parent, file);
+    private long restore(TreeTarget.Browsable target, TreeEntry entry, boolean isFresh)
+        throws IOException {
+      SavedFile file = SavedTree.savedOf(entry.file());
+      boolean exists = exists(target, entry);
       if (file.isDirectory()) {
-        return kind == Kind.ABSENT ? parent.create(file) : parent.open(file.name());
+        hasWholeDirectory |= !only.containsKey(file.inode());
+        if (volume.lacksAttributesOf(file)) {
+          losses.add("the attributes of directory " + volumeName + ":" + file.path());
+        }
+        return exists && !isFresh ? 0 : target.add(entry);
       }
-      if (kind == Kind.OTHER && existing == Existing.KEEP) {
+      if (exists && existing == Existing.KEEP) {
         report.setKeptFiles(report.getKeptFiles() + 1);
-      } else if (volume.lacksDataOf(file)) {
-        losses.add(LostData.nameOf(volume.section(), file));
-      } else {
-        put(parent, file, kind == Kind.OTHER);
+        return TreeTarget.LEFT_OUT;
       }
-      return null;
-    }
-
-    private void put(TargetDirectory parent, SavedFile file, boolean replaces) {
       try {
-        if (parent.put(file, replaces)) {
-          report.setRestoredFiles(report.getRestoredFiles() + 1);
+        if (!volume.lacksDataOf(file)) {
+          return target.add(entry);
         }
       } catch (TrivetException e) {
         if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
           throw e;
         }
-        losses.add(LostData.nameOf(volume.section(), file));
       }
+      losses.add(LostData.nameOf(volume.section(), file));
+      return TreeTarget.LEFT_OUT;
     }
 
     @Override
-    public void leave(TargetDirectory target, SavedFile directory) {
-      hasWholeDirectory |= !only.containsKey(directory.inode());
-      if (volume.lacksAttributesOf(directory)) {
-        losses.add("the attributes of directory " + volumeName + ":" + directory.path());
+    public void leftOut(TreeEntry entry) {
+      warn("devices, FIFOs and sockets are restored only into a volume", entry.path());
+    }
+
+    @Override
+    public void warn(String warning, String path) {
+      if (warned.add(warning)) {
+        String shown = TreeEntry.bytes(path.equals(".") ? "/" : path.substring(1)).toStringUtf8();
+        repository
+            .progress()
+            .note("warning: " + warning + "; first at " + LostData.printable(shown));
       }
-      target.finish(directory);
     }
   }
 }

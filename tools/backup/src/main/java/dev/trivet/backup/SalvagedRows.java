@@ -6,12 +6,12 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.format.SavedSection;
 import dev.trivet.backup.repository.Progress;
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.Spool;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.Section;
@@ -45,7 +45,7 @@ final class SalvagedRows implements AutoCloseable {
    * Verifies all chunks. Those that do not fit into the spool are read again when they are used.
    */
   void fetch(List<SavedSection> sections) {
-    Workers.drain(
+    Workers.forEach(
         FluentIterable.from(sections)
             .transformAndConcat(
                 each -> filesOf(each).transform(file -> Map.entry(each.section(), file))),

@@ -22,16 +22,8 @@ record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record
     return attributes().getInode();
   }
 
-  int permissions() {
-    return attributes().getMode() & Modes.PERMISSION_BITS;
-  }
-
   boolean isDirectory() {
-    return isDirectory(attributes());
-  }
-
-  static boolean isDirectory(Attributes attributes) {
-    return Modes.isDirectory(attributes);
+    return Modes.isDirectory(attributes());
   }
 
   /** Whether its inode is lost. No real inode has neither a link nor a time. */

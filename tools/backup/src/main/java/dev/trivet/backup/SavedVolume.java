@@ -20,13 +20,10 @@ import dev.trivet.proto.files.XattrList;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,17 +34,6 @@ import org.jspecify.annotations.Nullable;
  * intact only if its rows add up. Not thread-safe.
  */
 final class SavedVolume implements AutoCloseable {
-  /** Receives the names of a walk. {@code S} is what it needs to know about a directory. */
-  interface Visitor<S> {
-    /** Returns null unless the file is a directory that is to be entered. */
-    @Nullable S visit(S parent, SavedFile file);
-
-    /** Called after the last name in a directory. */
-    default void leave(S state, SavedFile directory) {}
-  }
-
-  private record Level<S>(SavedFile directory, S state, Iterator<SnapshotRow> entries) {}
-
   private final Section section;
   private final ChunkReader chunks;
   private final DiskMap extentSizes = new DiskMap();
@@ -128,9 +114,17 @@ final class SavedVolume implements AutoCloseable {
     return lost.size();
   }
 
-  /** If so, its files are a mixture of two states until a cluster finishes the rollback. */
-  boolean isBeingRolledBack() {
-    return isBeingRolledBack;
+  /** Whether some of its rows cannot be read. */
+  boolean hasGap() {
+    return hasGap;
+  }
+
+  /** The files are a mixture of two states until a cluster finishes a rollback. */
+  void requireOneState(String description) {
+    if (isBeingRolledBack) {
+      throw ErrorCode.RESTORE_REFUSED.exception(
+          description + " was being rolled back, so it can be restored only as a whole");
+    }
   }
 
   SavedFile root() {
@@ -151,33 +145,12 @@ final class SavedVolume implements AutoCloseable {
         .orElse(null);
   }
 
-  /**
-   * Visits the names below the root, depth first.
-   *
-   * @param only by the inode of a directory: the names to visit in it, if not all
-   */
-  <S> void walk(Map<Long, Set<ByteString>> only, S root, Visitor<S> visitor) {
-    Deque<Level<S>> open = new ArrayDeque<>();
-    open.push(enter(root(), root, only));
-    while (!open.isEmpty()) {
-      Level<S> level = open.getFirst();
-      if (!level.entries().hasNext()) {
-        visitor.leave(level.state(), open.pop().directory());
-        continue;
-      }
-      SavedFile file = child(level.directory(), level.entries().next());
-      S state = file == null ? null : visitor.visit(level.state(), file);
-      if (file != null && state != null) {
-        open.push(enter(file, state, only));
-      }
-    }
-  }
-
-  private <S> Level<S> enter(SavedFile directory, S state, Map<Long, Set<ByteString>> only) {
-    Set<ByteString> names = only.get(directory.inode());
-    Predicate<SnapshotRow> isWanted = entry -> names == null || names.contains(nameOf(entry));
-    return new Level<>(
-        directory, state, rows("dentry", directory.inode()).filter(isWanted).iterator());
+  /** The files in a directory that have a wanted name. */
+  Iterator<SavedFile> children(SavedFile directory, Predicate<ByteString> isWanted) {
+    return rows("dentry", directory.inode())
+        .filter(entry -> isWanted.test(nameOf(entry)))
+        .flatMap(entry -> Stream.ofNullable(child(directory, entry)))
+        .iterator();
   }
 
   /** Null for an entry that contradicts its inode, as during a rollback. So no walk has a cycle. */
@@ -194,8 +167,7 @@ final class SavedVolume implements AutoCloseable {
       inode = standIn(number, directory.inode());
     }
     if (inode == null
-        || (SavedFile.isDirectory(inode.getAttributes())
-            && inode.getParent() != directory.inode())) {
+        || (Modes.isDirectory(inode.getAttributes()) && inode.getParent() != directory.inode())) {
       return null;
     }
     return new SavedFile(directory, name, inode);

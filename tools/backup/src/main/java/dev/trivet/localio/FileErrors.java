@@ -12,6 +12,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileSystemLoopException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
 
 /** Turns an {@link IOException} into text without the name of its class. */
 public final class FileErrors {
@@ -27,6 +28,13 @@ public final class FileErrors {
     }
     IOException named = new FileSystemException(file.toString(), null, reason(e));
     named.initCause(e);
+    return named;
+  }
+
+  /** The same error for another file. It keeps its cause, which may have a cluster's code. */
+  public static IOException renaming(Path file, IOException e) {
+    IOException named = new FileSystemException(file.toString(), null, reason(e));
+    named.initCause(e.getCause());
     return named;
   }
 

@@ -4,7 +4,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /** Translates the globs of {@link java.nio.file.FileSystem#getPathMatcher}. */
-final class Glob {
+public final class Glob {
   private final String glob;
   private int position;
 
@@ -12,7 +12,7 @@ final class Glob {
     this.glob = glob;
   }
 
-  static Pattern compile(String glob) {
+  public static Pattern compile(String glob) {
     Glob parser = new Glob(glob);
     StringBuilder regex = new StringBuilder();
     while (parser.position < glob.length()) {

@@ -77,11 +77,6 @@ public final class VolumeProvider extends FileSystemProvider {
     return of(files.getPath("/")).volume.health();
   }
 
-  /** The exact bytes of a path that was read from a link of a volume. */
-  public static ByteString bytesOfLinkTarget(Path target) {
-    return VolumePath.of(target).asLinkTarget();
-  }
-
   /** A path from which a link with exactly these bytes can be made in a volume. */
   public static Path linkTarget(FileSystem files, ByteString target) {
     return VolumePath.ofLinkTarget(of(files.getPath("/")), target);

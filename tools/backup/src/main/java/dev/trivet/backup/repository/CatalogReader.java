@@ -8,6 +8,7 @@ import dev.trivet.backup.format.Salvaged;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.repository.Recipe;

@@ -6,6 +6,7 @@ import dev.trivet.backup.format.Salvaged;
 import dev.trivet.backup.format.SavedSection;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.SectionIndex;
 import java.util.List;
@@ -164,7 +165,7 @@ final class ContentCheck implements AutoCloseable {
 
   /** Gives each of those a mirror, unless it cannot be read. */
   void writeMissingMirrors(RepositoryLock lock) {
-    Workers.drain(
+    Workers.forEach(
         unmirrored,
         entry -> {
           String name = StoredFile.nameOf(entry.key());
@@ -196,7 +197,7 @@ final class ContentCheck implements AutoCloseable {
    * A damaged table is only a warning: if no index file repeats it, its extents count as missing.
    */
   void checkPackTables() {
-    Workers.drain(
+    Workers.forEach(
         catalog.packs().all(),
         pack -> {
           try {
@@ -211,8 +212,8 @@ final class ContentCheck implements AutoCloseable {
 
   /** A damaged mirror is only a warning, because no restore needs it while its file is intact. */
   void checkMirrors() {
-    Workers.drain(catalog.mirrors(), mirror -> checkMirror(StoredFile.nameOf(mirror.key())));
-    Workers.drain(catalog.recipes().fileNames(), this::checkMirror);
+    Workers.forEach(catalog.mirrors(), mirror -> checkMirror(StoredFile.nameOf(mirror.key())));
+    Workers.forEach(catalog.recipes().fileNames(), this::checkMirror);
   }
 
   private void checkMirror(String name) {
@@ -233,14 +234,15 @@ final class ContentCheck implements AutoCloseable {
   /** A pack whose content is unknown is left to a prune, because no backup reuses it. */
   void deleteDamaged(RepositoryLock lock) {
     catalog.recipes().deleteDamaged(lock);
-    Workers.drain(damagedFileNames, file -> repository.storage().delete(file.key().toStringUtf8()));
+    Workers.forEach(
+        damagedFileNames, file -> repository.storage().delete(file.key().toStringUtf8()));
     // Before the packs are replaced, which may have fragments that a mirror needs.
-    Workers.drain(
+    Workers.forEach(
         damagedMetadata,
         file ->
             replaceFromMirror(
                 new StoredFile(StoredFile.nameOf(file.key()), DiskMap.number(file.value())), lock));
-    Workers.drain(
+    Workers.forEach(
         damagedPackIds,
         pack -> {
           List<PackFile.Member> members = catalog.packs().get(pack.key()).members();

@@ -5,6 +5,7 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -106,7 +107,7 @@ final class Mirror {
       for (String directory : List.of(Recipes.DIRECTORY, of(Recipes.DIRECTORY))) {
         repository.storage().list(directory, file -> count(file, counts));
       }
-      Workers.drain(
+      Workers.forEach(
           counts,
           file -> {
             String name = file.key().toStringUtf8();

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.PruneReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +85,7 @@ final class PackPruner implements AutoCloseable {
 
   /** Returns the packs that were removed, and their size less that of the new ones. */
   PruneReport run(RepositoryLock lock) {
-    Workers.drain(
+    Workers.forEach(
         unused,
         pack -> {
           replace(List.of(new Source(pack.key(), DiskMap.number(pack.value()), List.of())), lock);

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.repository.ListedPack;
 import dev.trivet.proto.repository.PackIndex;
 import java.security.SecureRandom;
@@ -92,7 +93,7 @@ final class Packs implements AutoCloseable {
             readIndex(id, found);
           }
         });
-    Workers.drain(
+    Workers.forEach(
         Iterables.filter(sizes, pack -> !tables.contains(pack.key())),
         pack -> {
           try {
@@ -233,7 +234,7 @@ final class Packs implements AutoCloseable {
           ByteString index = indexOfPack.get(id);
           return index == null || staleIndexes.contains(index);
         });
-    Workers.drain(
+    Workers.forEach(
         staleIndexes, index -> repository.storage().delete(StoredFile.name(INDEX, index.key())));
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.PruneReport;
 import java.util.List;
@@ -201,7 +202,7 @@ public final class Pruner {
   }
 
   private void delete(DiskMap files, RepositoryLock lock) {
-    Workers.drain(
+    Workers.forEach(
         files,
         file -> {
           lock.requireHeld();

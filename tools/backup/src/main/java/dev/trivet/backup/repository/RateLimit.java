@@ -1,5 +1,6 @@
 package dev.trivet.backup.repository;
 
+import dev.trivet.parallel.Workers;
 import java.time.Duration;
 
 /** Limits the average rate of transfers that several threads make, one file at a time. */

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.repository.Recipe;
 import dev.trivet.proto.repository.RecipeList;
 import java.security.SecureRandom;
@@ -75,7 +76,7 @@ final class Recipes implements AutoCloseable {
           };
       repository.storage().list(DIRECTORY, visitor);
       repository.storage().list(Mirror.of(DIRECTORY), visitor);
-      Workers.drain(listed, file -> isAnyGone.compareAndSet(false, !read(file.key())));
+      Workers.forEach(listed, file -> isAnyGone.compareAndSet(false, !read(file.key())));
     }
     // A prune has replaced it, and wrote the replacement first.
     if (isAnyGone.get()) {
@@ -204,7 +205,7 @@ final class Recipes implements AutoCloseable {
       }
       flush();
       lock.requireStored();
-      Workers.drain(replaced, file -> delete(file.key(), lock));
+      Workers.forEach(replaced, file -> delete(file.key(), lock));
     }
   }
 
@@ -216,7 +217,7 @@ final class Recipes implements AutoCloseable {
 
   /** Deletes the files that could not be read. */
   void deleteDamaged(RepositoryLock lock) {
-    Workers.drain(damagedFiles, file -> delete(file.key(), lock));
+    Workers.forEach(damagedFiles, file -> delete(file.key(), lock));
   }
 
   @Override

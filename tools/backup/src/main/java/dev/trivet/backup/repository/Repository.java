@@ -12,6 +12,7 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.common.BackupTimes;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
@@ -217,7 +218,8 @@ public final class Repository {
     return List.copyOf(ids);
   }
 
-  static boolean isId(String text) {
+  /** Whether a text has the form of a backup's ID. */
+  public static boolean isId(String text) {
     return text.matches(ID);
   }
 

@@ -3,6 +3,7 @@ package dev.trivet.backup.repository;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.format.SavedSection;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.repository.Recipe;

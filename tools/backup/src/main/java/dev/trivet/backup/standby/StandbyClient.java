@@ -1,8 +1,8 @@
 package dev.trivet.backup.standby;
 
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.standby.FollowerReport;
 import dev.trivet.proto.standby.GetStandbyRequest;
 import dev.trivet.proto.standby.Promotion;

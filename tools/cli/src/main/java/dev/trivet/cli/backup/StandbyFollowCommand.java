@@ -2,7 +2,6 @@ package dev.trivet.cli.backup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.backup.repository.Repository;
-import dev.trivet.backup.repository.Workers;
 import dev.trivet.backup.standby.StandbyClient;
 import dev.trivet.backup.standby.StandbyUpdate;
 import dev.trivet.backup.storage.Storage;
@@ -14,6 +13,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.standby.FollowerReport;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import com.google.common.base.Splitter;
+import dev.trivet.localio.PendingFiles;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
@@ -43,12 +44,15 @@ final class FileNames {
     Path resolved = volume.getPath("/");
     for (String name : Splitter.on('/').omitEmptyStrings().split(path)) {
       Path literal = resolved.resolve(name);
-      Path unescaped =
-          resolved.resolve(ESCAPE.matcher(name).replaceAll(each -> raw(each.group(1))));
+      Path unescaped = resolved.resolve(unescaped(name));
       resolved =
           !literal.equals(unescaped) && !exists(literal) && exists(unescaped) ? unescaped : literal;
     }
     return resolved;
+  }
+
+  static String unescaped(String name) {
+    return ESCAPE.matcher(name).replaceAll(each -> raw(each.group(1)));
   }
 
   private static String raw(String hex) {
@@ -57,6 +61,6 @@ final class FileNames {
   }
 
   private static boolean exists(Path path) throws IOException {
-    return TreeCopy.find(path, NOFOLLOW_LINKS) != null;
+    return PendingFiles.find(path, NOFOLLOW_LINKS) != null;
   }
 }

@@ -8,8 +8,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.TransferSummary;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -28,7 +26,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "files",
     description = "List, print, copy and remove a volume's files without mounting it.",
-    subcommands = {FilesLsCommand.class, FilesDuCommand.class, FilesCpCommand.class},
+    subcommands = {
+      FilesLsCommand.class,
+      FilesDuCommand.class,
+      FilesCpCommand.class,
+      FilesHistoryCommand.class
+    },
     synopsisSubcommandLabel = "COMMAND")
 public final class FilesCommand {
   @Command(
@@ -37,31 +40,23 @@ public final class FilesCommand {
       footer = "Example: trivet volume files cat data:/config/app.yml")
   int print(
       @Mixin Connection connection,
-      @Parameters(paramLabel = "VOLUME[@SNAPSHOT]:PATH", arity = "1..*", description = "The files.")
+      @Mixin SourceOptions backups,
+      @Parameters(
+              paramLabel = "VOLUME[@SNAPSHOT]:PATH",
+              arity = "1..*",
+              description = "The files. With --repo, SNAPSHOT may be a backup's ID.")
           List<String> arguments)
       throws IOException {
     List<FileAddress> addresses = arguments.stream().map(FileAddress::parse).toList();
     OpenVolumes.use(
         connection,
+        backups,
         volumes -> {
           for (FileAddress address : addresses) {
-            toStandardOutput(volumes.forReading(address));
+            volumes.find(address, /* wantsContent= */ true).writeTo(new StandardOutput());
           }
         });
     return 0;
-  }
-
-  private static void toStandardOutput(Path file) throws IOException {
-    if (Files.readAttributes(file, BasicFileAttributes.class).isDirectory()) {
-      throw ErrorCode.IS_A_DIRECTORY.exception(file + " is a directory");
-    }
-    OutputStream out = new StandardOutput();
-    byte[] buffer = new byte[256 << 10];
-    try (InputStream in = Files.newInputStream(file)) {
-      for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-        out.write(buffer, 0, count);
-      }
-    }
   }
 
   @Command(
@@ -100,6 +95,7 @@ public final class FilesCommand {
     Removal removal = new Removal(ignoresMissing);
     OpenVolumes.use(
         connection,
+        new SourceOptions(),
         volumes -> {
           for (FileAddress address : addresses) {
             Files.walkFileTree(

@@ -1,26 +1,22 @@
 package dev.trivet.cli.files;
 
+import com.google.common.base.CharMatcher;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.nio.internal.VolumeAttributes;
 import dev.trivet.proto.cli.DirectoryUsage;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,6 +34,7 @@ final class FilesDuCommand implements Callable<Integer> {
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
+  @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "The directory.")
   private String argument = "";
@@ -63,14 +60,7 @@ final class FilesDuCommand implements Callable<Integer> {
     }
     FileAddress address = FileAddress.parse(argument);
     OpenVolumes.use(
-        connection,
-        volumes -> {
-          Path start = volumes.forReading(address).toRealPath();
-          if (!Files.isDirectory(start)) {
-            throw ErrorCode.NOT_A_DIRECTORY.exception(start + " is not a directory");
-          }
-          Files.walkFileTree(start, new Sums());
-        });
+        connection, backups, volumes -> sum(volumes.find(address, /* wantsContent= */ false)));
     if (output.isJson()) {
       largest.forEach(output::message);
     } else if (output.isValue()) {
@@ -88,44 +78,41 @@ final class FilesDuCommand implements Callable<Integer> {
     return 0;
   }
 
-  private final class Sums extends SimpleFileVisitor<Path> {
-    /** The directories that lead to the present file, the innermost first. */
-    private final Deque<DirectoryUsage.Builder> open = new ArrayDeque<>();
-
-    @Override
-    public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-      open.push(DirectoryUsage.newBuilder().setPath(FileNames.asText(directory.toString())));
-      add(0, 0);
-      return FileVisitResult.CONTINUE;
+  private void sum(FoundFile start) throws IOException {
+    if (!start.isDirectory()) {
+      throw ErrorCode.NOT_A_DIRECTORY.exception(start.realPath() + " is not a directory");
     }
-
-    @Override
-    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-      Attributes stored = ((VolumeAttributes) attributes).stored();
-      add(stored.getStoredBytes() / Math.max(1, stored.getLinks()), 1);
-      return FileVisitResult.CONTINUE;
-    }
-
-    @Override
-    public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException error)
-        throws IOException {
-      if (error != null) {
-        throw error;
+    // The directories that lead to the present file, the innermost first.
+    Deque<DirectoryUsage.Builder> open = new ArrayDeque<>();
+    try (TreeWalk walk = new TreeWalk(start.file())) {
+      for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+        leaveUntil(open, CharMatcher.is('/').countIn(entry.path()));
+        if (entry.isDirectory()) {
+          String path = FileNames.asText(FoundFile.pathOf(start.realPath(), entry));
+          open.push(DirectoryUsage.newBuilder().setPath(path).setSizeBytes(0).setFileCount(0));
+        } else {
+          Attributes file = entry.attributes();
+          add(open.getFirst(), file.getStoredBytes() / Math.max(1, file.getLinks()), 1);
+        }
       }
+    }
+    leaveUntil(open, 0);
+  }
+
+  private void leaveUntil(Deque<DirectoryUsage.Builder> open, int depth) {
+    while (open.size() > depth) {
       DirectoryUsage finished = open.pop().build();
       if (!open.isEmpty()) {
-        add(finished.getSizeBytes(), finished.getFileCount());
+        add(open.getFirst(), finished.getSizeBytes(), finished.getFileCount());
       }
       largest.add(finished);
       if (largest.size() > limit) {
         largest.removeLast();
       }
-      return FileVisitResult.CONTINUE;
     }
+  }
 
-    private void add(long bytes, long files) {
-      DirectoryUsage.Builder sum = open.getFirst();
-      sum.setSizeBytes(sum.getSizeBytes() + bytes).setFileCount(sum.getFileCount() + files);
-    }
+  private static void add(DirectoryUsage.Builder sum, long bytes, long files) {
+    sum.setSizeBytes(sum.getSizeBytes() + bytes).setFileCount(sum.getFileCount() + files);
   }
 }

@@ -1,26 +1,26 @@
 package dev.trivet.cli.files;
 
-import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-import static java.util.Objects.requireNonNull;
-
+import com.google.common.base.CharMatcher;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.nio.internal.Glob;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.VolumeFile;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Instant;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
+import java.util.regex.PatternSyntaxException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -30,14 +30,18 @@ import picocli.CommandLine.Parameters;
     name = "ls",
     description = "List a directory or a file. The volume may be mounted.",
     footer = {
+      "With --repo, SNAPSHOT may be a backup's ID, which is read without a cluster.",
+      "The last name may be a quoted pattern, such as '*.conf'; -r finds it at any depth.",
       "-o value prints the paths.",
       "Example: trivet volume files ls data@before-upgrade:/config"
     })
 final class FilesLsCommand implements Callable<Integer> {
   private static final int PAGE_ROWS = 1000;
+  private static final CharMatcher WILDCARDS = CharMatcher.anyOf("*?[{");
 
   @Mixin private final Connection connection = new Connection();
   @Mixin private final Output output = new Output();
+  @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "What to list.")
   private String argument = "";
@@ -55,50 +59,82 @@ final class FilesLsCommand implements Callable<Integer> {
     FileAddress address = FileAddress.parse(argument);
     OpenVolumes.use(
         connection,
-        volumes -> {
-          Path start = volumes.forReading(address);
-          list(address.path().endsWith("/") ? start.toRealPath() : start);
-        });
+        backups,
+        volumes -> list(volumes.root(address.volume(), /* wantsContent= */ false), address.path()));
     if (!output.isJson() && !output.isValue()) {
       table.flush(output);
     }
     return 0;
   }
 
-  private void list(Path start) throws IOException {
-    try (Stream<Path> paths = Files.walk(start, isRecursive ? Integer.MAX_VALUE : 1)) {
-      for (Iterator<Path> each = paths.iterator(); each.hasNext(); ) {
-        Path path = each.next();
-        VolumeFile file = describe(path);
-        if (!path.equals(start) || !file.getType().equals("directory")) {
-          output.show(() -> file, () -> List.of(file.getPath()), () -> addRow(file));
-        }
+  /** A name is a pattern only if no file has it. */
+  private void list(TreeFile root, String path) throws IOException {
+    boolean isInside = path.endsWith("/");
+    FoundFile start;
+    try {
+      start = FoundFile.at(root, path, /* follows= */ isInside);
+    } catch (TrivetException e) {
+      int nameStart = path.lastIndexOf('/') + 1;
+      if (e.code() != ErrorCode.NO_ENTRY || !WILDCARDS.matchesAnyOf(path.substring(nameStart))) {
+        throw e;
       }
-    } catch (UncheckedIOException e) {
-      throw requireNonNull(e.getCause());
+      Predicate<String> pattern = patternOf(path.substring(nameStart));
+      FoundFile directory = FoundFile.at(root, path.substring(0, nameStart), /* follows= */ true);
+      if (list(directory.file(), directory.path(), pattern) == 0) {
+        throw ErrorCode.NO_ENTRY.exception("no file matches " + path, e);
+      }
+      return;
+    }
+    var _ = list(start.file(), isInside ? start.realPath() : start.path(), _ -> true);
+  }
+
+  private static Predicate<String> patternOf(String text) {
+    try {
+      return Glob.compile(text).asMatchPredicate();
+    } catch (PatternSyntaxException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "'" + text + "' is not a valid pattern: " + e.getDescription(), e);
     }
   }
 
-  private static VolumeFile describe(Path path) throws IOException {
-    Map<String, Object> all = Files.readAttributes(path, "unix:*", NOFOLLOW_LINKS);
-    int mode = (Integer) requireNonNull(all.get("mode"));
+  /** Returns how many files it has shown. */
+  private long list(TreeFile start, String path, Predicate<String> isWanted) throws IOException {
+    long count = 0;
+    try (TreeWalk walk = new TreeWalk(start)) {
+      for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+        if (entry.isRoot() && entry.isDirectory()) {
+          continue;
+        }
+        if (!isRecursive) {
+          walk.skipContent();
+        }
+        if (isWanted.test(NameCodec.decode(entry.file().name()))) {
+          VolumeFile file = describe(FoundFile.pathOf(path, entry), entry.attributes());
+          output.show(() -> file, () -> List.of(file.getPath()), () -> addRow(file));
+          count++;
+        }
+      }
+    }
+    return count;
+  }
+
+  static VolumeFile describe(String path, Attributes file) {
     String type =
-        switch (mode & Modes.TYPE_BITS) {
+        switch (Modes.type(file)) {
           case Modes.REGULAR -> "file";
           case Modes.DIRECTORY -> "directory";
           case Modes.SYMBOLIC_LINK -> "link";
           default -> "other";
         };
     return VolumeFile.newBuilder()
-        .setPath(FileNames.asText(path.toString()))
+        .setPath(FileNames.asText(path))
         .setType(type)
-        .setMode("%04o".formatted(mode & Modes.PERMISSION_BITS))
-        .setUid((Integer) requireNonNull(all.get("uid")))
-        .setGid((Integer) requireNonNull(all.get("gid")))
-        .setSizeBytes((Long) requireNonNull(all.get("size")))
-        .setModifiedMillis(((FileTime) requireNonNull(all.get("lastModifiedTime"))).toMillis())
-        .setLinkTarget(
-            type.equals("link") ? FileNames.asText(NameCodec.decode(Links.read(path))) : "")
+        .setMode("%04o".formatted(file.getMode() & Modes.PERMISSION_BITS))
+        .setUid(file.getUid())
+        .setGid(file.getGid())
+        .setSizeBytes(file.getSizeBytes())
+        .setModifiedMillis(Math.floorDiv(file.getModifyTimeNanos(), 1_000_000))
+        .setLinkTarget(FileNames.asText(NameCodec.decode(file.getSymlinkTarget())))
         .build();
   }
 

@@ -3,7 +3,12 @@ package dev.trivet.cli.files;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.io.Closer;
+import dev.trivet.backup.BackupFiles;
+import dev.trivet.backup.repository.Progress;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
@@ -11,6 +16,10 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.nio.TrivetFileSystems;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.tree.FileSession;
+import dev.trivet.tree.SessionTree;
+import dev.trivet.tree.TreeFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -21,26 +30,35 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The file systems of one command. Closing them makes its changes durable. */
+/**
+ * The volumes, snapshots and backups of one command. It connects to the cluster and opens the
+ * repository only when they are needed. Closing it makes its changes durable.
+ */
 final class OpenVolumes implements Closeable {
   interface Work {
     void run(OpenVolumes volumes) throws IOException;
   }
 
-  private final TrivetClient client;
-  private final Map<String, FileSystem> byName = new HashMap<>();
-  private final Closer closer = Closer.create();
+  private static final String HOLDER = "trivet volume files";
 
-  private OpenVolumes(TrivetClient client) {
-    this.client = client;
-    // Unlike a file system's calls, this fails within --timeout if the endpoints are wrong.
-    var _ = client.cluster().requireSupported();
+  private final Connection connection;
+  private final SourceOptions backups;
+  private final Map<String, FileSystem> byName = new HashMap<>();
+  private final Map<String, FileSession> sessions = new HashMap<>();
+  private final Map<String, BackupFiles.Tree> savedVolumes = new HashMap<>();
+  private final Closer closer = Closer.create();
+  private @Nullable TrivetClient client;
+  private @Nullable Repository repository;
+  private @Nullable BackupFiles backupFiles;
+
+  private OpenVolumes(Connection connection, SourceOptions backups) {
+    this.connection = connection;
+    this.backups = backups;
   }
 
   /** Runs a command's work, and gives the errors of volumes their codes. */
-  static void use(Connection connection, Work work) throws IOException {
-    try (TrivetClient client = connection.connect();
-        OpenVolumes volumes = new OpenVolumes(client)) {
+  static void use(Connection connection, SourceOptions backups, Work work) throws IOException {
+    try (OpenVolumes volumes = new OpenVolumes(connection, backups)) {
       try {
         work.run(volumes);
       } catch (DirectoryIteratorException e) {
@@ -69,16 +87,83 @@ final class OpenVolumes implements Closeable {
     };
   }
 
-  /** A path in a snapshot. For a volume that is a temporary one, which no mount notices. */
-  Path forReading(FileAddress address) throws IOException {
-    boolean isLive = !address.volume().contains("@");
-    return FileNames.resolve(open(address.volume() + (isLive ? "@now" : "")), address.path());
+  TrivetClient client() {
+    if (client == null) {
+      client = connection.connect();
+      closer.register(client::close);
+    }
+    return client;
   }
 
+  /** Null if the command has none. */
+  @Nullable Repository repository() {
+    if (repository == null && backups.repo.isGiven()) {
+      Storage storage = backups.repo.storage(backups.accessKey);
+      closer.register(storage::close);
+      repository = Repository.open(storage, backups.repo.options(new Notes()));
+    }
+    return repository;
+  }
+
+  /** The caller closes it. */
+  BackupFiles.Tree openBackup(BackupSummary backup, String volume) {
+    if (backupFiles == null) {
+      backupFiles = new BackupFiles(requireNonNull(repository()));
+      closer.register(backupFiles::close);
+    }
+    return backupFiles.open(backup, volume);
+  }
+
+  /** The caller closes it. For a volume it is a temporary snapshot, which no mount notices. */
+  FileSession openSnapshot(String source) {
+    return FileSession.openForReading(client(), source, HOLDER);
+  }
+
+  /**
+   * The root of a volume, a snapshot or a backup. A snapshot may be named like a backup's ID, and
+   * is meant if the repository has no such backup.
+   *
+   * @param wantsContent whether the files that are listed will be read
+   */
+  TreeFile root(String source, boolean wantsContent) {
+    String id = source.substring(source.indexOf('@') + 1);
+    boolean mayBeBackup = source.contains("@") && Repository.isId(id);
+    if (!savedVolumes.containsKey(source) && !sessions.containsKey(source)) {
+      Repository saved = mayBeBackup ? repository() : null;
+      if (saved != null && saved.backupIds().contains(id)) {
+        String volume = source.substring(0, source.indexOf('@'));
+        savedVolumes.put(source, closer.register(openBackup(saved.summary(id), volume)));
+      } else {
+        try {
+          FileSession session = openSnapshot(source);
+          closer.register(session::close);
+          sessions.put(source, session);
+        } catch (TrivetException e) {
+          if (!mayBeBackup) {
+            throw e;
+          }
+          throw saved == null
+              ? new CommandFailure(e, "to read a backup, give its repository with --repo")
+              : ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup " + id, e);
+        }
+      }
+    }
+    BackupFiles.Tree backup = savedVolumes.get(source);
+    return backup != null
+        ? backup.root()
+        : SessionTree.root(requireNonNull(sessions.get(source)), wantsContent);
+  }
+
+  /** The file at an address. A link at its end is followed. */
+  FoundFile find(FileAddress address, boolean wantsContent) throws IOException {
+    return FoundFile.at(root(address.volume(), wantsContent), address.path(), /* follows= */ true);
+  }
+
+  /** Writing goes through the {@code java.nio} provider, which can join a shared volume. */
   Path forWriting(FileAddress address) throws IOException {
     if (address.volume().contains("@")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          address.volume() + " is a snapshot, which cannot be changed");
+          address.volume() + " is a snapshot or a backup, which cannot be changed");
     }
     FileSystem files = open(address.volume());
     if (files.isReadOnly()) {
@@ -91,12 +176,14 @@ final class OpenVolumes implements Closeable {
   private FileSystem open(String name) throws IOException {
     FileSystem files = byName.get(name);
     if (files == null) {
-      String holder = "trivet volume files, process " + ProcessHandle.current().pid();
+      // Unlike a file system's calls, this fails within --timeout if the endpoints are wrong.
+      var _ = client().cluster().requireSupported();
+      String holder = HOLDER + ", process " + ProcessHandle.current().pid();
       try {
         files =
             closer.register(
                 TrivetFileSystems.open(
-                    client, name, Map.of("holder", holder, "wait", 0, "reopen", false)));
+                    client(), name, Map.of("holder", holder, "wait", 0, "reopen", false)));
       } catch (IOException e) {
         if (e.getCause() instanceof TrivetException cause) {
           throw cause;
@@ -111,5 +198,19 @@ final class OpenVolumes implements Closeable {
   @Override
   public void close() throws IOException {
     closer.close();
+  }
+
+  /** A copy shows its own progress. */
+  private final class Notes implements Progress {
+    @Override
+    public void expect(long bytes) {}
+
+    @Override
+    public void advance(long bytes) {}
+
+    @Override
+    public void note(String text) {
+      backups.note(text);
+    }
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The commands that use a volume's files without a mount, through the {@code java.nio} provider.
- * Start at {@link dev.trivet.cli.files.FilesCommand}.
+ * The commands that use a volume's files without a mount. They read volumes, snapshots and backups
+ * as trees, and write through the {@code java.nio} provider. Start at {@link
+ * dev.trivet.cli.files.FilesCommand}.
  */
 @NullMarked
 package dev.trivet.cli.files;

@@ -1,19 +1,20 @@
 package dev.trivet.cli.objects;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.trivet.localio.PendingFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Downloads to a file. The file appears under its name only when it is complete, and has the group
@@ -49,33 +50,42 @@ public final class AtomicDownload {
 
   private static <A> A into(Path named, boolean isPrivate, Content<A> content) throws IOException {
     // The kernel follows the links here: those in /dev/fd lead to pipes, which have no path.
-    PosixFileAttributes old =
-        Files.exists(named) ? Files.readAttributes(named, PosixFileAttributes.class) : null;
-    if (old != null && !old.isRegularFile()) {
+    if (Files.exists(named) && !Files.isRegularFile(named)) {
       try (OutputStream out = Files.newOutputStream(named, StandardOpenOption.WRITE)) {
         return content.writeTo(out);
       }
     }
-    Path file = followed(named);
-    String random = Long.toHexString(ThreadLocalRandom.current().nextLong());
-    // Without the file's own name, which may already be as long as a name can be.
-    Path part = file.resolveSibling(".trivet-" + random + ".part");
-    try {
-      if (old == null && !isPrivate) {
-        Files.createFile(part);
-      } else {
-        // The new content may be as private as the old.
-        Files.createFile(part, PosixFilePermissions.asFileAttribute(OWNER_ALONE));
-      }
-      A known = write(part, content);
-      if (old != null) {
-        grantAsBefore(part, old, isPrivate ? OWNER_ALONE : old.permissions());
-      }
-      Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+    try (PendingFiles files = new PendingFiles()) {
+      A known = into(files, followed(named), isPrivate, content, (_, _) -> {});
+      files.commit();
       return known;
-    } finally {
-      Files.deleteIfExists(part);
     }
+  }
+
+  /** Sets further attributes of a complete file. */
+  interface Finisher<A> {
+    void apply(Path file, A known) throws IOException;
+  }
+
+  /** Writes a regular file as one of many. It has its name, durably, when they are committed. */
+  static <A> A into(
+      PendingFiles files, Path file, boolean isPrivate, Content<A> content, Finisher<A> finisher)
+      throws IOException {
+    PosixFileAttributes old = PendingFiles.find(file);
+    AtomicReference<A> known = new AtomicReference<>();
+    files.putFile(
+        file,
+        /* replaces= */ true,
+        // The new content may be as private as the old.
+        isPrivate || old != null,
+        out -> known.set(content.writeTo(Channels.newOutputStream(out))),
+        part -> {
+          finisher.apply(part, requireNonNull(known.get()));
+          if (old != null) {
+            grantAsBefore(part, old, isPrivate ? OWNER_ALONE : old.permissions());
+          }
+        });
+    return requireNonNull(known.get());
   }
 
   /** Gives the file the owner and group of the replaced one, and these permissions. */
@@ -112,13 +122,5 @@ public final class AtomicDownload {
       file = file.resolveSibling(Files.readSymbolicLink(file));
     }
     return file;
-  }
-
-  private static <A> A write(Path part, Content<A> content) throws IOException {
-    try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
-      A known = content.writeTo(Channels.newOutputStream(channel));
-      channel.force(true);
-      return known;
-    }
   }
 }

@@ -8,6 +8,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.PendingFiles;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectName;
@@ -164,7 +165,10 @@ final class BlobCpCommand implements Callable<Integer> {
     if (directory != null && !Files.exists(directory)) {
       // A blob that is missing must not leave new directories behind.
       var _ = client.blobs().head(blob.bucket(), blob.key());
-      Files.createDirectories(directory);
+      try (PendingFiles files = new PendingFiles()) {
+        files.createDirectories(directory);
+        files.commit();
+      }
     }
     Manifest manifest;
     try (ProgressBar progress = ProgressBar.onTerminal()) {

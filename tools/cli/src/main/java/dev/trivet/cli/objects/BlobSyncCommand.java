@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
     description = "Copy new and changed files from a directory to a key prefix, or back.",
     footer = {
       "Exactly one of SRC and DST is written trivet:BUCKET[/PREFIX]; the other is a directory.",
-      "Files are compared by content. Links and special files are skipped, and no key is",
-      "written outside the directory.",
+      "Files are compared by content. A link or special file cannot be uploaded, and fails the",
+      "command after the rest is copied. No key is written outside the directory.",
       "Example: trivet blob sync --delete ./site trivet:www/site"
     })
 final class BlobSyncCommand implements Callable<Integer> {

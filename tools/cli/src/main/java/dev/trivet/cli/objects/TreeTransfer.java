@@ -10,6 +10,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.PendingFiles;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Manifest;
@@ -17,7 +19,6 @@ import dev.trivet.proto.cli.TransferSummary;
 import dev.trivet.transfer.FileUpload;
 import dev.trivet.transfer.ObjectListing;
 import dev.trivet.transfer.SortedNames;
-import dev.trivet.transfer.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -162,8 +163,7 @@ final class TreeTransfer {
     if (!Files.readAttributes(
             tree.root().resolve(name), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
         .isRegularFile()) {
-      progress.print(() -> output.hint("skipped " + name + ": not a regular file"));
-      return;
+      throw new IOException("a bucket cannot hold a symbolic link or a special file");
     }
     Path file = tree.resolve(name);
     if (old != null && isUnchanged(file, old)) {
@@ -194,21 +194,25 @@ final class TreeTransfer {
     }
     if (!options.isDryRun()) {
       ContainerFiles.requirePersistent(tree.root());
-      Files.createDirectories(tree.root());
     }
     if (progress.isShown()) {
       objects().forEachRemaining(object -> progress.expect(object.getManifest().getSizeBytes()));
     }
-    try (SortedNames names = new SortedNames()) {
+    try (SortedNames names = new SortedNames();
+        PendingFiles files = new PendingFiles(this::failToName)) {
+      if (!options.isDryRun()) {
+        files.createDirectories(tree.root());
+      }
       try (Workers workers = new Workers(PARALLEL)) {
         while (objects.hasNext()) {
           ListedVersion object = objects.next();
           if (options.deletes()) {
             names.add(nameOf(object));
           }
-          submit(workers, nameOf(object), name -> download(name, object.getManifest()));
+          submit(workers, nameOf(object), name -> download(files, name, object.getManifest()));
         }
       }
+      files.commit();
       if (options.deletes()) {
         deleteFilesExcept(Iterators.peekingIterator(names.sorted()));
       }
@@ -238,10 +242,10 @@ final class TreeTransfer {
     return names.hasNext() && names.peek().equals(name);
   }
 
-  private void download(String name, Manifest listed) throws IOException {
+  private void download(PendingFiles files, String name, Manifest listed) throws IOException {
     if (isDirectoryMarker(name, listed)) {
       if (!name.isEmpty() && !options.isDryRun()) {
-        Files.createDirectories(tree.resolve(name.substring(0, name.length() - 1)));
+        files.createDirectories(tree.resolve(name.substring(0, name.length() - 1)));
       }
       return;
     }
@@ -251,11 +255,15 @@ final class TreeTransfer {
       return;
     }
     if (!options.isDryRun()) {
-      Files.createDirectories(Objects.requireNonNull(file.getParent()));
+      files.createDirectories(Objects.requireNonNull(file.getParent()));
       object =
           AtomicDownload.into(
-              file, out -> blobs.get(bucket, prefix + name, progress.counting(out)));
-      Files.setLastModifiedTime(file, FileTime.fromMillis(object.getModifiedMillis()));
+              files,
+              file,
+              /* isPrivate= */ false,
+              out -> blobs.get(bucket, prefix + name, progress.counting(out)),
+              (part, got) ->
+                  Files.setLastModifiedTime(part, FileTime.fromMillis(got.getModifiedMillis())));
     }
     copied("download", name, object.getSizeBytes());
   }
@@ -323,6 +331,12 @@ final class TreeTransfer {
     String reason = FileErrors.messageOf(failure);
     count(counts -> counts.setFailed(counts.getFailed() + 1));
     progress.print(() -> output.hint("failed " + name + ": " + reason));
+  }
+
+  /** The file was counted as copied when it was complete. */
+  private void failToName(Path file, IOException failure) {
+    count(counts -> counts.setCopied(counts.getCopied() - 1));
+    fail(tree.root().relativize(file).toString(), failure);
   }
 
   private void copied(String action, String name, long bytes) {

@@ -1,7 +1,7 @@
 package dev.trivet.cli.swarm;
 
 import dev.trivet.archive.DirectoryMirror;
-import dev.trivet.archive.VolumeExport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
@@ -228,7 +228,7 @@ final class SwarmAdoptCommand implements Callable<Integer> {
     @Override
     public long exportVolume(TrivetClient client, String volume, OutputStream tar)
         throws IOException {
-      return VolumeExport.write(client, volume, tar, this::warn).getEntries();
+      return VolumeArchives.write(client, volume, tar, this::warn).getEntries();
     }
 
     private void warn(String warning) {

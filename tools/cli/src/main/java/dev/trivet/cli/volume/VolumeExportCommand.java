@@ -1,7 +1,7 @@
 package dev.trivet.cli.volume;
 
 import dev.trivet.archive.Compression;
-import dev.trivet.archive.VolumeExport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.objects.AtomicDownload;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
@@ -96,7 +96,7 @@ final class VolumeExportCommand implements Callable<Integer> {
   }
 
   private ArchiveSummary export(TrivetClient client, OutputStream out) throws IOException {
-    return VolumeExport.write(
+    return VolumeArchives.write(
         client,
         source,
         new BufferedOutputStream(out, BUFFER_BYTES),

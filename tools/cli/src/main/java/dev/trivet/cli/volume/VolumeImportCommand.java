@@ -1,6 +1,6 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.archive.VolumeImport;
+import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
@@ -65,7 +65,7 @@ final class VolumeImportCommand implements Callable<Integer> {
         throw ErrorCode.USER_NOT_FOUND.exception("--owner names the unknown user '" + owner + "'");
       }
       var totals =
-          VolumeImport.read(
+          VolumeArchives.read(
               client,
               volume,
               in,

@@ -1,12 +1,11 @@
-package dev.trivet.archive;
+package dev.trivet.tree;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.archive.ArchiveEntry.Range;
 import dev.trivet.localio.DiskMap;
-import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.PunchHole;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -36,42 +35,39 @@ final class BlockHashes implements AutoCloseable {
   private DiskMap unverified = new DiskMap();
 
   /** Reads a file that the volume has already. */
-  void learn(FileSession session, Attributes file) {
-    long size = file.getSizeBytes();
-    for (long start = 0; start < size; start += CHUNK_BYTES) {
-      if (file.getStoredBytes() < size) {
-        start = session.seek(file.getInode(), start, /* hole= */ false) / CHUNK_BYTES * CHUNK_BYTES;
-      }
+  void learn(TreeFile file) throws IOException {
+    long size = file.attributes().getSizeBytes();
+    Deque<Range> left = new ArrayDeque<>(file.data());
+    while (!left.isEmpty()) {
+      long start = left.getFirst().offset() / CHUNK_BYTES * CHUNK_BYTES;
       int length = (int) Math.min(CHUNK_BYTES, size - start);
-      if (length > 0) {
-        session.read(file.getInode(), start, length).copyTo(buffer, 0);
-        long[] hashes = new long[Math.ceilDiv(length, BLOCK_BYTES)];
-        Arrays.setAll(hashes, block -> hash(block, length));
-        store(key(file.getInode(), start), hashes);
-      }
+      BitSet hasData = fill(start, length, left, file);
+      long[] hashes = new long[Math.ceilDiv(length, BLOCK_BYTES)];
+      Arrays.setAll(hashes, block -> hasData.get(block) ? hash(block, length) : HOLE);
+      store(key(file.attributes().getInode(), start), hashes);
     }
   }
 
   /**
-   * Gives a file the content of the archive's current entry, and returns the bytes that were sent.
-   * The caller sets its size.
+   * Gives a file the content of another one, and returns the bytes that were sent. The caller sets
+   * its size.
    */
-  long write(ImportBatch batch, long inode, long oldSize, ArchiveEntry entry, TarReader tar) {
-    long size = entry.attributes().getSizeBytes();
-    Deque<Range> left = new ArrayDeque<>(entry.data());
+  long write(CommandBatch batch, long inode, long oldSize, TreeFile file) throws IOException {
+    long size = file.attributes().getSizeBytes();
+    Deque<Range> left = new ArrayDeque<>(file.data());
     long sent = 0;
     for (long start = 0; start < oldSize || !left.isEmpty(); start += CHUNK_BYTES) {
       if (start >= oldSize) {
         start = Math.max(start, left.getFirst().offset() / CHUNK_BYTES * CHUNK_BYTES);
       }
       int length = Math.clamp(size - start, 0, CHUNK_BYTES);
-      sent += writeChunk(batch, inode, start, length, fill(start, length, left, tar));
+      sent += writeChunk(batch, inode, start, length, fill(start, length, left, file));
     }
     return sent;
   }
 
   /** Reads a chunk into the buffer, and returns the blocks that are no holes. */
-  private BitSet fill(long start, int length, Deque<Range> left, TarReader tar) {
+  private BitSet fill(long start, int length, Deque<Range> left, TreeFile file) throws IOException {
     BitSet hasData = new BitSet();
     int filled = 0;
     while (!left.isEmpty() && left.getFirst().offset() < start + length) {
@@ -79,7 +75,7 @@ final class BlockHashes implements AutoCloseable {
       int from = (int) (range.offset() - start);
       int to = (int) Math.min(length, range.end() - start);
       Arrays.fill(buffer, filled, from, (byte) 0);
-      tar.read(range.offset(), buffer, from, to - from);
+      file.read(range.offset(), to - from).copyTo(buffer, from);
       hasData.set(from / BLOCK_BYTES, Math.ceilDiv(to, BLOCK_BYTES));
       filled = to;
       if (range.end() > start + length) {
@@ -90,7 +86,7 @@ final class BlockHashes implements AutoCloseable {
     return hasData;
   }
 
-  private long writeChunk(ImportBatch batch, long inode, long start, int length, BitSet hasData) {
+  private long writeChunk(CommandBatch batch, long inode, long start, int length, BitSet hasData) {
     ByteString key = key(inode, start);
     long[] hashes = new long[Math.ceilDiv(length, BLOCK_BYTES)];
     long[] old = Arrays.copyOf(load(key), hashes.length);

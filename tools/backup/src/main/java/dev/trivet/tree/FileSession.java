@@ -1,4 +1,4 @@
-package dev.trivet.archive;
+package dev.trivet.tree;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
@@ -17,6 +17,7 @@ import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.api.OpenSessionRequest;
+import dev.trivet.proto.api.ReadDirectoryRequest;
 import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -32,10 +33,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A session on a volume or snapshot, without a mount. Calls block, are retried through a leader
- * change, and throw {@link TrivetException}. Confined to one thread; another renews the session.
+ * change, and throw {@link TrivetException}. Reads are thread-safe, and mutations must follow each
+ * other.
  */
 public final class FileSession implements AutoCloseable {
-  public static final long ROOT = InodeRules.ROOT;
+  static final long ROOT = InodeRules.ROOT;
 
   private static final Duration TTL = Duration.ofSeconds(30);
 
@@ -75,6 +77,17 @@ public final class FileSession implements AutoCloseable {
     return open(client.channel(), volume, purpose);
   }
 
+  /**
+   * Opens one instant of a volume, which may be mounted, or a snapshot.
+   *
+   * @param source VOLUME or VOLUME@SNAPSHOT
+   */
+  public static FileSession openForReading(TrivetClient client, String source, String purpose) {
+    // Unlike a session's calls, this fails within the client's timeout if no node responds.
+    var _ = client.cluster().requireSupported();
+    return open(client, source.contains("@") ? source : source + "@now", purpose);
+  }
+
   static FileSession open(Channel channel, String volume, String purpose) {
     String holder = purpose + ", process " + ProcessHandle.current().pid();
     OpenSessionRequest request = SessionGrant.request(volume, holder, TTL).build();
@@ -101,12 +114,25 @@ public final class FileSession implements AutoCloseable {
   }
 
   /** Null if there is no such name. */
-  public @Nullable Attributes lookup(long parent, ByteString name) {
+  @Nullable Attributes lookup(long parent, ByteString name) {
     return calls.lookup(parent, name);
   }
 
-  public ReadDirectoryResponse list(long directory, ByteString afterName) {
-    return calls.list(directory, afterName, 256);
+  /**
+   * A page of a directory.
+   *
+   * @param smallFileBytes files up to this size may come with their content
+   */
+  ReadDirectoryResponse list(long directory, ByteString afterName, int smallFileBytes) {
+    ReadDirectoryRequest.Builder request =
+        ReadDirectoryRequest.newBuilder().setSessionId(calls.sessionId()).setInode(directory);
+    request.setAfterName(afterName).setSmallFileBytes(smallFileBytes);
+    return calls.call(VolumesGrpc.getReadDirectoryMethod(), request.setLimit(256).build());
+  }
+
+  /** Whether the root directory has no names. */
+  public boolean isEmpty() {
+    return calls.list(ROOT, ByteString.EMPTY, 1).getEntriesCount() == 0;
   }
 
   /** The first hole, or the first data, at or after an offset; the file's size if there is none. */

@@ -1,4 +1,4 @@
-package dev.trivet.archive;
+package dev.trivet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -72,7 +72,7 @@ final class FencedUploadsIT {
 
     try (FileSession session =
         FileSession.open(ClientInterceptors.intercept(client.channel(), fencing), "data", "test")) {
-      ImportBatch batch = new ImportBatch(session);
+      CommandBatch batch = new CommandBatch(session);
       long inode = batch.newInode();
       Operation.Builder create = Operation.newBuilder();
       create

@@ -1,5 +1,5 @@
 /** Tests of imports into volumes. */
 @NullMarked
-package dev.trivet.archive;
+package dev.trivet.tree;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,224 @@
+package dev.trivet.cli.files;
+
+import dev.trivet.backup.BackupFiles;
+import dev.trivet.backup.repository.Repository;
+import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.Table;
+import dev.trivet.client.ByteSize;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.backup.BackupListing;
+import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.cli.FileVersion;
+import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.volumes.VolumeSnapshot;
+import dev.trivet.tree.FileSession;
+import dev.trivet.tree.SessionTree;
+import dev.trivet.tree.TreeFile;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "history",
+    description = "List the versions of a file in a volume, its snapshots and its backups.",
+    footer = {
+      "The file may be deleted. Backups are searched if --repo is given.",
+      "'trivet volume files cp' gets a version back from its address. -o value prints the addresses.",
+      "Example: trivet volume files history data:/config/app.yml"
+    })
+final class FilesHistoryCommand implements Callable<Integer> {
+  /** These say that a snapshot or backup lacks the file, or has been deleted meanwhile. */
+  private static final Set<ErrorCode> ABSENT =
+      Set.of(
+          ErrorCode.NO_ENTRY,
+          ErrorCode.NOT_A_DIRECTORY,
+          ErrorCode.VOLUME_NOT_FOUND,
+          ErrorCode.SNAPSHOT_NOT_FOUND);
+
+  @Mixin private final Connection connection = new Connection();
+  @Mixin private final Output output = new Output();
+  @Mixin private final SourceOptions backups = new SourceOptions();
+
+  @Parameters(paramLabel = "VOLUME:PATH", description = "The file.")
+  private String argument = "";
+
+  /** Every write sets the change time, even if a program then resets the modification time. */
+  private record Identity(long changeTimeNanos, long modifyTimeNanos, long sizeBytes, int mode) {}
+
+  /** Each with the address that was found first: the volume, a snapshot, and then a backup. */
+  private final Map<Identity, FileVersion.Builder> versions = new LinkedHashMap<>();
+
+  /** The first failure that has kept a place from being searched. */
+  private @Nullable TrivetException failure;
+
+  private boolean isDirectory;
+
+  @Override
+  public Integer call() throws IOException {
+    FileAddress address = FileAddress.parse(argument);
+    if (address.volume().contains("@")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "name the volume without a snapshot, got '" + address.volume() + "'");
+    }
+    OpenVolumes.use(
+        connection,
+        backups,
+        volumes -> {
+          searchCluster(volumes, address);
+          searchBackups(volumes, address);
+        });
+    print();
+    if (failure != null) {
+      throw failure.code().exception("the history is incomplete: " + failure.getMessage(), failure);
+    }
+    if (versions.isEmpty() && isDirectory) {
+      throw new CommandFailure(
+          ErrorCode.IS_A_DIRECTORY.exception(address.path() + " is a directory"),
+          "name a file in it; 'trivet volume files ls' lists them");
+    }
+    if (versions.isEmpty()) {
+      throw new CommandFailure(
+          ErrorCode.NO_ENTRY.exception("no version of " + argument + " was found"),
+          backups.repo.isGiven()
+              ? "check the names; 'trivet volume files ls -r' finds files by a pattern"
+              : "check the names, or search the backups too with --repo");
+    }
+    return 0;
+  }
+
+  private void searchCluster(OpenVolumes volumes, FileAddress address) throws IOException {
+    try {
+      var _ = volumes.client().cluster().requireSupported();
+      List<VolumeSnapshot> snapshots =
+          new ArrayList<>(volumes.client().volumes().snapshots().list(address.volume()));
+      snapshots.sort(Comparator.comparingLong(VolumeSnapshot::getGeneration).reversed());
+      search(volumes, address.volume(), address.path(), 0);
+      for (VolumeSnapshot each : snapshots) {
+        String source = address.volume() + "@" + each.getName();
+        search(volumes, source, address.path(), each.getCreatedMillis());
+      }
+    } catch (TrivetException e) {
+      if (!backups.repo.isGiven()) {
+        throw e;
+      }
+      if (e.code() == ErrorCode.UNREACHABLE && !connection.hasEndpoints()) {
+        output.hint("no cluster was found, so only the backups are searched");
+      } else {
+        failed(e);
+      }
+    }
+  }
+
+  private void search(OpenVolumes volumes, String source, String path, long millis)
+      throws IOException {
+    try (FileSession session = volumes.openSnapshot(source)) {
+      add(SessionTree.root(session, /* wantsContent= */ false), source, path, millis, "");
+    } catch (TrivetException e) {
+      if (!ABSENT.contains(e.code())) {
+        throw e;
+      }
+    }
+  }
+
+  private void searchBackups(OpenVolumes volumes, FileAddress address) throws IOException {
+    Repository repository = volumes.repository();
+    if (repository == null) {
+      return;
+    }
+    BackupListing listing = repository.backups();
+    for (String id : listing.getDamagedIdsList()) {
+      failed(ErrorCode.REPOSITORY_DAMAGED.exception("backup " + id + " is damaged"));
+    }
+    for (BackupSummary backup : listing.getBackupsList().reversed()) {
+      try (BackupFiles.Tree tree = volumes.openBackup(backup, address.volume())) {
+        String source = address.volume() + "@" + backup.getId();
+        add(tree.root(), source, address.path(), backup.getTakenMillis(), backup.getClusterId());
+      } catch (TrivetException e) {
+        failed(e);
+      }
+    }
+  }
+
+  private void failed(TrivetException error) {
+    if (ABSENT.contains(error.code())) {
+      return;
+    }
+    if (failure == null) {
+      failure = error;
+    } else {
+      output.hint("warning: " + error.getMessage());
+    }
+  }
+
+  private void add(TreeFile root, String source, String path, long millis, String cluster)
+      throws IOException {
+    FoundFile found = FoundFile.at(root, path, /* follows= */ true);
+    if (found.isDirectory()) {
+      isDirectory = true;
+      return;
+    }
+    // This fails if a backup lacks the data, so that its address is not offered.
+    var _ = cluster.isEmpty() ? List.of() : found.file().data();
+    Attributes file = found.file().attributes();
+    FileVersion.Builder version =
+        versions.computeIfAbsent(
+            new Identity(
+                file.getChangeTimeNanos(),
+                file.getModifyTimeNanos(),
+                file.getSizeBytes(),
+                file.getMode()),
+            _ ->
+                FileVersion.newBuilder()
+                    .setAddress(source + ":" + FileNames.printable(found.path()))
+                    .setFile(FilesLsCommand.describe(found.path(), file))
+                    .setLastSeenMillis(millis)
+                    .setClusterId(cluster));
+    if (version.getLastSeenMillis() != 0) {
+      version.setLastSeenMillis(Math.max(millis, version.getLastSeenMillis()));
+    }
+  }
+
+  /** The newest first. */
+  private void print() {
+    List<FileVersion> sorted =
+        versions.values().stream()
+            .map(FileVersion.Builder::build)
+            .sorted(
+                Comparator.comparing((FileVersion each) -> each.getLastSeenMillis() != 0)
+                    .thenComparing(FileVersion::getLastSeenMillis, Comparator.reverseOrder()))
+            .toList();
+    Table table = new Table("LAST SEEN", "MODIFIED", "SIZE", "CLUSTER", "ADDRESS");
+    for (FileVersion each : sorted) {
+      output.show(
+          () -> each,
+          () -> List.of(each.getAddress()),
+          () ->
+              table.row(
+                  each.getLastSeenMillis() == 0 ? "now" : seconds(each.getLastSeenMillis()),
+                  seconds(each.getFile().getModifiedMillis()),
+                  ByteSize.format(each.getFile().getSizeBytes()),
+                  each.getClusterId().isEmpty() ? "-" : each.getClusterId(),
+                  each.getAddress()));
+    }
+    if (!sorted.isEmpty() && !output.isJson() && !output.isValue()) {
+      table.print(output);
+    }
+  }
+
+  private static Instant seconds(long millis) {
+    return Instant.ofEpochSecond(Math.floorDiv(millis, 1000));
+  }
+}
