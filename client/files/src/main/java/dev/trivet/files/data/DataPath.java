@@ -15,10 +15,14 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.memory.Budget;
 import dev.trivet.files.threads.Threads;
 import dev.trivet.proto.api.MutateRequest;
+import dev.trivet.proto.api.ReadDirectoryRequest;
+import dev.trivet.proto.api.ReadDirectoryResponse;
 import dev.trivet.proto.api.ReadFileRequest;
 import dev.trivet.proto.api.ReadFileResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.api.WriteExtentResponse;
+import dev.trivet.proto.sharing.ReadSharedRequest;
+import dev.trivet.proto.sharing.ReadSharedResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
@@ -27,8 +31,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
@@ -77,6 +83,8 @@ public final class DataPath {
   private final LogPositions positions = new LogPositions();
   private final CallActivity activity = new CallActivity();
   private final SmallFiles smallFiles = new SmallFiles();
+  private final TreeReadAhead trees =
+      new TreeReadAhead(SmallFiles.LIMIT_BYTES / 4, System::nanoTime);
   private final ReadAhead readAhead;
 
   /** Null if the channel has no framed connections. */
@@ -146,6 +154,18 @@ public final class DataPath {
 
   /** Makes a unary call. Reads of metadata are tried at the nearest node first. */
   public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
+    A response = route(method, request, options);
+    if (request instanceof ReadDirectoryRequest list
+        && response instanceof ReadDirectoryResponse page) {
+      trees.listed(list.getInode(), list.getAfterName(), page.getEntriesList());
+    } else if (request instanceof ReadSharedRequest list
+        && response instanceof ReadSharedResponse page) {
+      trees.listed(list.getInode(), list.getListAfter(), page.getEntriesList());
+    }
+    return response;
+  }
+
+  private <Q, A> A route(MethodDescriptor<Q, A> method, Q request, CallOptions options) {
     FieldDescriptor minIndex =
         request instanceof Message message
             ? message.getDescriptorForType().findFieldByName("min_index")
@@ -177,8 +197,17 @@ public final class DataPath {
    * @return the number of bytes; fewer than fit at the end of the file
    */
   public int read(long inode, long offset, ByteBuffer target) {
-    ByteString cached = smallFiles.isUsed() ? smallFiles.get(inode, contentVersion(inode)) : null;
+    ByteString cached = cachedContent(inode);
+    TreeReadAhead.Run run =
+        cached == null && offset == 0 && isOnlyWriter.getAsBoolean() ? trees.missed(inode) : null;
+    if (run != null) {
+      prefetch(run);
+      cached = cachedContent(inode);
+    }
     if (cached != null && isOnlyWriter.getAsBoolean()) {
+      if (offset == 0) {
+        trees.hit();
+      }
       int start = (int) Math.min(offset, cached.size());
       int count = Math.min(cached.size() - start, target.remaining());
       cached.substring(start, start + count).copyTo(target);
@@ -187,6 +216,53 @@ public final class DataPath {
     int length = readAhead.read(inode, offset, target);
     target.position(target.position() + length);
     return length;
+  }
+
+  private @Nullable ByteString cachedContent(long inode) {
+    return smallFiles.isUsed() ? smallFiles.get(inode, contentVersion(inode)) : null;
+  }
+
+  /**
+   * Caches the files of a run under the versions that they have before the request. The response
+   * reflects every change up to those, and any later change outdates them.
+   */
+  private void prefetch(TreeReadAhead.Run run) {
+    long index;
+    long[] versions;
+    synchronized (this) {
+      index = positions.metadataIndex();
+      versions = Arrays.stream(run.inodes).map(positions::contentVersion).toArray();
+    }
+    ReadDirectoryRequest request =
+        ReadDirectoryRequest.newBuilder()
+            .setSessionId(sessionId)
+            .setInode(run.directory)
+            .setAfterName(run.after)
+            .setLimit(run.names)
+            .setSmallFileBytes(TreeReadAhead.SMALL_FILE_BYTES)
+            .setMinIndex(index)
+            .build();
+    READ_BYTES.acquireUninterruptibly(MAX_RANGE_BYTES);
+    try {
+      Map<Long, ByteString> contents =
+          transport
+              .call(VolumesGrpc.getReadDirectoryMethod(), request, near(NEAR_READ_TIMEOUT))
+              .getContentsMap();
+      for (int i = 0; i < versions.length; i++) {
+        ByteString content = contents.get(run.inodes[i]);
+        if (content != null) {
+          smallFiles.put(run.inodes[i], versions[i], content);
+        }
+      }
+    } catch (StatusRuntimeException e) {
+      LOG.debug(
+          getMarker("DataPath.read-ahead-failed"),
+          "failed to read ahead in directory {}",
+          run.directory,
+          e);
+    } finally {
+      READ_BYTES.release(MAX_RANGE_BYTES);
+    }
   }
 
   private int fetch(long inode, long offset, ByteBuffer target) {

@@ -7,11 +7,13 @@ import dev.trivet.files.memory.Budget;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of small files that has arrived with the grant of a lock, for all mounts within one
- * budget. An entry is valid for one {@linkplain LogPositions#contentVersion version} of its file.
- * Thread-safe.
+ * The content of small files that has arrived with the grant of a lock or was read ahead, for all
+ * mounts within one budget. An entry is valid for one {@linkplain LogPositions#contentVersion
+ * version} of its file. Thread-safe.
  */
 final class SmallFiles {
+  static final int LIMIT_BYTES = Budget.heapPart(128, 2 << 20);
+
   private static final int ENTRY_BYTES = 160;
 
   private record Key(Object mount, long inode) {}
@@ -20,13 +22,13 @@ final class SmallFiles {
 
   private static final Cache<Key, Content> PROCESS =
       CacheBuilder.newBuilder()
-          .maximumWeight(Budget.heapPart(128, 2 << 20))
+          .maximumWeight(LIMIT_BYTES)
           .weigher((Key key, Content content) -> ENTRY_BYTES + content.bytes().size())
           .build();
 
   private final Object mount = new Object();
 
-  /** Saves the lookup on mounts that take no locks. */
+  /** Saves the lookup on mounts that have cached nothing. */
   private volatile boolean isUsed;
 
   void put(long inode, long version, ByteString bytes) {
