@@ -292,6 +292,29 @@ final class ConsoleTruthIT {
   }
 
   @Test
+  void aFileShowsEachOfItsVersionsInTheSnapshotsOnce() throws Exception {
+    run("volume create notes");
+    run("volume snapshot create notes empty");
+    run("volume files cp " + file("note.txt", "old") + " notes:");
+    run("volume snapshot create notes monday");
+    run("volume snapshot create notes tuesday");
+    run("volume files cp " + file("note.txt", "newer") + " notes:");
+    user.open("files?name=notes");
+    user.click("Versions of note.txt");
+
+    ConsoleUser.eventually()
+        .untilAsserted(
+            () ->
+                assertThat(user.texts("dialog td:first-child"))
+                    .containsExactly("The volume", "tuesday"));
+    user.checksLayout("versions");
+    assertThat(user.download("Download from tuesday")).asString(UTF_8).isEqualTo("old");
+    user.click("Put back from tuesday");
+    assertThat(user.valueOf("If the volume is shared")).contains("notes@tuesday:/note.txt");
+    user.submit("Done");
+  }
+
+  @Test
   void noLinkIsMadeThatCannotWork() throws IOException {
     run("bucket create links");
     put("links", "gone", "x");

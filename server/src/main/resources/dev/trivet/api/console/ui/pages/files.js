@@ -19,12 +19,15 @@ import { actionsColumn, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
 import { decode, display, encode } from "../lib/bytes.js";
 import { size } from "../lib/format.js";
-import { PAGE_SIZE, useLoad, usePages } from "../lib/load.js";
+import { PAGE_SIZE, useLoad, useLocalPages, usePages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
 import { shellLine } from "../lib/shell-words.js";
 
 const ROOT_INODE = "1";
 const MAX_NAME_BYTES = 255;
+const VERSIONS_PER_PAGE = 8;
+/** The errors of a lookup in a snapshot that lacks the file, or has just been deleted. */
+const ABSENT = ["NO_ENTRY", "NOT_A_DIRECTORY", "SNAPSHOT_NOT_FOUND"];
 const [TYPE_MASK, DIRECTORY, REGULAR, SYMLINK] = [0o170000, 0o040000, 0o100000, 0o120000];
 /** The route has a path as its names in base64, with this between them. */
 const SEPARATOR = ".";
@@ -52,15 +55,9 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
         return h(Entry, { text, icon: "file" });
     }
   }
-  const isRegular = ({ mode }) => (mode & TYPE_MASK) === REGULAR;
   const [live, snapshot] = volume.split("@");
   const record = useLoad(() => call("Volumes/GetVolume", { name: live }), [live]).data?.volume;
   const mayWrite = record && !record.isReadOnly;
-  // An editor replaces a file under its name, so the inode in the list may be gone.
-  async function linkOf(name) {
-    const inode = await lookUp(volume, [...names, name]);
-    return `download/file?${new URLSearchParams({ volume, inode, name: display(name) })}`;
-  }
   const columns = [
     { title: "Name", cell: entry },
     {
@@ -87,7 +84,17 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
       isRegular(attributes) &&
         h(IconButton, {
           label: `Download ${display(name)}`,
-          ...downloads(display(name), () => linkOf(name)),
+          ...downloads(display(name), () => linkOf(volume, names, name)),
+        }),
+      isRegular(attributes) &&
+        h(IconButton, {
+          label: `Versions of ${display(name)}`,
+          icon: "history",
+          onClick: () =>
+            showResult(
+              `Versions of ${display(name)}`,
+              h(Versions, { volume: live, names, name, mayWrite }),
+            ),
         }),
       snapshot &&
         mayWrite &&
@@ -132,6 +139,83 @@ export function FilesPage({ params: { name: volume = "", path = "", filter = "" 
       }),
     ),
   ];
+}
+
+const isRegular = ({ mode }) => (mode & TYPE_MASK) === REGULAR;
+
+/** An editor replaces a file under its name, so the inode in a list may be gone. */
+async function linkOf(volume, names, name) {
+  const { inode } = await lookUp(volume, [...names, name]);
+  return `download/file?${new URLSearchParams({ volume, inode, name: display(name) })}`;
+}
+
+/** @param {{volume: string, names: string[], name: string, mayWrite: boolean}} props */
+function Versions({ volume, names, name, mayWrite }) {
+  const loaded = useLoad(() => versionsOf(volume, [...names, name]), [], 0);
+  const rows = useLocalPages(loaded, { pageSize: VERSIONS_PER_PAGE });
+  const placeOf = ({ snapshot }) => snapshot ?? "the volume";
+  const columns = [
+    {
+      title: "Last seen in",
+      cell: ({ snapshot }) => (snapshot ? h(Name, { text: snapshot }) : "The volume"),
+    },
+    {
+      title: "Size",
+      kind: "number optional",
+      cell: ({ attributes }) => size(attributes.sizeBytes),
+    },
+    {
+      title: "Modified",
+      kind: "optional",
+      cell: ({ attributes }) => h(Time, { millis: attributes.modifyTimeNanos / 1e6 }),
+    },
+    actionsColumn((version) => [
+      h(IconButton, {
+        label: `Download from ${placeOf(version)}`,
+        ...downloads(display(name), () => linkOf(version.source, names, name)),
+      }),
+      version.snapshot &&
+        mayWrite &&
+        h(IconButton, {
+          label: `Put back from ${version.snapshot}`,
+          icon: "undo",
+          onClick: () => showCopyBack(version.source, names, name),
+        }),
+    ]),
+  ];
+  return [
+    h(Table, { rows, columns, empty: { icon: "file", title: "The file is gone" } }),
+    command(
+      "With the versions in backups",
+      "history",
+      `${volume}:${directoryOf(names)}${typed(name)}`,
+      "--repo",
+      "REPOSITORY",
+    ),
+  ];
+}
+
+/**
+ * Each version of a file once, the newest first. Every write sets the change time.
+ * @param {string} volume
+ * @param {string[]} path
+ */
+async function versionsOf(volume, path) {
+  const { snapshots } = await call("VolumeSnapshots/List", { volume });
+  const versions = new Map();
+  for (const snapshot of [undefined, ...snapshots.reverse().map(({ name }) => name)]) {
+    const source = snapshot ? `${volume}@${snapshot}` : volume;
+    const attributes = await lookUp(source, path).catch((error) => {
+      if (!ABSENT.includes(error.code)) {
+        throw error;
+      }
+    });
+    if (attributes && isRegular(attributes)) {
+      const key = [attributes.changeTimeNanos, attributes.modifyTimeNanos, attributes.sizeBytes];
+      versions.set(key.join(), versions.get(key.join()) ?? { source, snapshot, attributes });
+    }
+  }
+  return [...versions.values()];
 }
 
 /** The commands read the escapes of bytes that are not UTF-8. */
@@ -190,7 +274,7 @@ function showFileCommands(volume, names) {
  * @param {string} [after] the last name of the previous page
  */
 async function listDirectory(volume, names, filter, after) {
-  const inode = await lookUp(volume, names);
+  const { inode } = await lookUp(volume, names);
   const prefix = atob(encode(filter));
   const afterName = after ?? btoa(lastNameBefore(prefix));
   const { entries, more } = await call("Volumes/ReadDirectory", {
@@ -204,16 +288,16 @@ async function listDirectory(volume, names, filter, after) {
 }
 
 /**
- * The inode at a path.
+ * The attributes at a path. Of the root it has only the inode.
  * @param {string} volume
  * @param {string[]} names
  */
 async function lookUp(volume, names) {
-  let inode = ROOT_INODE;
+  let attributes = { inode: ROOT_INODE };
   for (const name of names) {
-    ({ inode } = (await call("Volumes/Lookup", { volume, parent: inode, name })).attributes);
+    ({ attributes } = await call("Volumes/Lookup", { volume, parent: attributes.inode, name }));
   }
-  return inode;
+  return attributes;
 }
 
 /** @param {string} prefix one character for each byte */
