@@ -58,6 +58,7 @@
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.8.0</prometheus.version>
     <commons-compress.version>1.28.0</commons-compress.version>
+    <httpcore.version>4.4.16</httpcore.version>
     <zstd-jni.version>1.5.7-9</zstd-jni.version>
     <conscrypt.version>2.9.0</conscrypt.version>
     <xz.version>1.12</xz.version>
@@ -351,6 +352,11 @@
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-compress</artifactId>
         <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents</groupId>
+        <artifactId>httpcore</artifactId>
+        <version>${httpcore.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>

@@ -22,6 +22,10 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.apache.httpcomponents</groupId>
+      <artifactId>httpcore</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-proto</artifactId>
       <type>test-jar</type>

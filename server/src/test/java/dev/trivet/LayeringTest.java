@@ -45,8 +45,6 @@ final class LayeringTest {
           .definedBy("dev.trivet.store..")
           .layer("peer")
           .definedBy("dev.trivet.peer..")
-          .layer("duties")
-          .definedBy("dev.trivet.duties..")
           .whereLayer("node")
           .mayNotBeAccessedByAnyLayer()
           .whereLayer("api")

@@ -1,10 +1,10 @@
 package dev.trivet.mount;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.trivet.docker.http.UnixHttpClient;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.Json;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.Python;
 import java.io.IOException;
@@ -121,11 +121,8 @@ final class DriverMemoryIT {
   }
 
   private void call(String name, String volume, String field) throws IOException {
-    byte[] body = ("{\"Name\":\"" + volume + "\"," + field + "}").getBytes(UTF_8);
-    assertThat(
-            new UnixHttpClient(folder.resolve("trivet.sock"), PATIENCE)
-                .send("POST", "/VolumeDriver." + name, "application/json", body)
-                .body())
-        .contains("\"Err\":\"\"");
+    Json body = Json.parse("{\"Name\":\"" + volume + "\"," + field + "}");
+    Daemon driver = Daemon.connectingEachTime(folder.resolve("trivet.sock"), PATIENCE);
+    assertThat(driver.post("/VolumeDriver." + name, body).toString()).contains("\"Err\":\"\"");
   }
 }

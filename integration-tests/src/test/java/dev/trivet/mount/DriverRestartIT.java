@@ -7,7 +7,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.docker.http.UnixHttpClient;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.Json;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
@@ -74,7 +75,7 @@ final class DriverRestartIT {
   static void start() throws Exception {
     assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     node = new InProcessNode();
-    keeper = startImageKeeper();
+    keeper = startPluginKeeper();
     driver = startServing();
   }
 
@@ -250,10 +251,10 @@ final class DriverRestartIT {
     assertThat(call("Unmount", volume)).contains(SUCCESS);
   }
 
-  /** The image's keeper comes last, and stays for the other tests. */
+  /** The plugin's keeper comes last, and stays for the other tests. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void afterARebootTheKeeperAnswersUntilTheDriverHasStarted(boolean isOfImage) throws Exception {
+  void afterARebootTheKeeperAnswersUntilTheDriverHasStarted(boolean isPlugin) throws Exception {
     String volume = newVolume();
     assertThat(call("Get", volume)).contains(SUCCESS);
     Path known = directory.resolve("mounts/.known-volumes");
@@ -261,7 +262,7 @@ final class DriverRestartIT {
     driver.destroyForcibly().waitFor();
     keeper.destroyForcibly().waitFor();
 
-    keeper = isOfImage ? startImageKeeper() : startServing("--keeper");
+    keeper = isPlugin ? startPluginKeeper() : startServing("--keeper");
     FutureTask<String> mounting = inBackground(() -> call("Mount", volume));
 
     assertThat(call("Get", volume)).isEqualTo("{\"Volume\":{\"Name\":\"" + volume + "\"}}");
@@ -365,7 +366,7 @@ final class DriverRestartIT {
     return process;
   }
 
-  private static Process startImageKeeper() throws IOException {
+  private static Process startPluginKeeper() throws IOException {
     Path ownSocket = directory.resolve("keeper.sock");
     Files.deleteIfExists(ownSocket);
     Process process =
@@ -393,9 +394,10 @@ final class DriverRestartIT {
   }
 
   private static String send(String path, String json) throws IOException {
-    return new UnixHttpClient(directory.resolve("trivet.sock"), LIMIT)
-        .send("POST", path, "application/json", json.getBytes(UTF_8))
-        .body();
+    return Daemon.connectingEachTime(directory.resolve("trivet.sock"), LIMIT)
+        .send("POST", path, json.isEmpty() ? null : Json.parse(json))
+        .json()
+        .toString();
   }
 
   private static <T> FutureTask<T> inBackground(Callable<T> work) {

@@ -2,7 +2,7 @@ package dev.trivet.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.installer.compose.Program;
+import dev.trivet.common.Program;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -253,7 +253,7 @@ final class CsiDriverIT {
     csi.create(volume("held", ONCE));
     csi.publish("held", target("pod"), ONCE);
     DriverPaths elsewhere =
-        CsiSettings.corePaths(settings("a").stateDirectory(), directory.resolve("elsewhere"));
+        DriverPaths.ofCsi(settings("a").stateDirectory(), directory.resolve("elsewhere"));
 
     assertThatThrownBy(new TakeoverCheck(client, elsewhere, "a, CSI driver")::run)
         .hasMessageContaining("held is mounted below another --kubelet-dir");
@@ -400,7 +400,7 @@ final class CsiDriverIT {
   void anOpenFileSurvivesAnUpgradeAndACrashOfTheDriver() throws Exception {
     assumeTrue(Files.isExecutable(Path.of("/bin/busybox")), "needs busybox");
     CsiSettings settings = settings("c");
-    DriverPaths paths = CsiSettings.corePaths(settings.stateDirectory(), settings.mounts());
+    DriverPaths paths = DriverPaths.ofCsi(settings.stateDirectory(), settings.mounts());
     String[] command = {
       "csi",
       "--node-id=c",

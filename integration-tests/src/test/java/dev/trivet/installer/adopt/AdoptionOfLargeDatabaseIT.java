@@ -3,8 +3,8 @@ package dev.trivet.installer.adopt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.common.Program;
 import dev.trivet.foreign.ForeignProgram;
-import dev.trivet.installer.compose.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package dev.trivet.installer.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.common.Program;
 import dev.trivet.docker.http.Json;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.installer.compose.ComposeProject;
-import dev.trivet.installer.compose.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package dev.trivet.installer.adopt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.common.Program;
 import dev.trivet.docker.http.DaemonAddress;
-import dev.trivet.installer.compose.Program;
 import dev.trivet.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeArchives;
 import dev.trivet.client.TrivetClient;
-import dev.trivet.installer.compose.Program;
+import dev.trivet.common.Program;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.node.InProcessCluster;
 import dev.trivet.proto.api.ClusterSpace;

@@ -2,6 +2,7 @@ package dev.trivet.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Program;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,21 +33,12 @@ public final class Programs {
         .orElseThrow(() -> new MissingException(name + " is not installed"));
   }
 
-  public static String run(String name, Object... arguments)
-      throws IOException, InterruptedException {
+  public static String run(String name, Object... arguments) throws IOException {
     return run(Stream.concat(Stream.of(find(name)), Stream.of(arguments)).toList());
   }
 
-  /** Runs a command and returns its output; fails with that output unless it exits with 0. */
-  public static String run(List<?> command) throws IOException, InterruptedException {
-    List<String> words = command.stream().map(String::valueOf).toList();
-    Process process =
-        new ProcessBuilder(words).directory(new File("/")).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException(String.join(" ", words) + ": " + output.strip());
-    }
-    return output;
+  /** Runs a command and returns its output; fails with its errors unless it exits with 0. */
+  public static String run(List<?> command) throws IOException {
+    return new String(Program.outputOf(command.stream().map(String::valueOf).toList()), UTF_8);
   }
 }

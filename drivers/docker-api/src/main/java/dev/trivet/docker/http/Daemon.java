@@ -15,6 +15,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +38,7 @@ public final class Daemon implements AutoCloseable {
 
   private final DaemonAddress address;
   private final Duration requestTimeout;
+  private final boolean keepsConnection;
   private @Nullable Open open;
 
   private record Open(Transport transport, HttpExchange http) {}
@@ -115,10 +117,23 @@ public final class Daemon implements AutoCloseable {
     this(address, TIMEOUT);
   }
 
-  /** The timeout applies to every request but the transfer of an image. */
+  /** The timeout applies to every request but the transfer of an image or an archive. */
   public Daemon(DaemonAddress address, Duration requestTimeout) {
+    this(address, requestTimeout, true);
+  }
+
+  private Daemon(DaemonAddress address, Duration requestTimeout, boolean keepsConnection) {
     this.address = address;
     this.requestTimeout = requestTimeout;
+    this.keepsConnection = keepsConnection;
+  }
+
+  /**
+   * A client that needs no close, and may be idle for days, because each request has a connection
+   * of its own. It can also call the socket of a volume driver.
+   */
+  public static Daemon connectingEachTime(Path socket, Duration requestTimeout) {
+    return new Daemon(new DaemonAddress.Unix(socket), requestTimeout, false);
   }
 
   public DaemonAddress address() {
@@ -184,9 +199,7 @@ public final class Daemon implements AutoCloseable {
   /** Sends a tar archive in a request that must succeed. */
   public Reply upload(String method, String path, InputStream tar, long length) {
     Reply reply =
-        run(
-            requestTimeout,
-            http -> read(http.send(method, path, "application/x-tar", tar, length)));
+        run(IMAGE_TIMEOUT, http -> read(http.send(method, path, HttpExchange.TAR, tar, length)));
     return check(reply, method, path);
   }
 
@@ -217,7 +230,16 @@ public final class Daemon implements AutoCloseable {
               if (saved.status() != 200) {
                 check(read(saved), "GET", from);
               }
-              return target.run(IMAGE_TIMEOUT, http -> read(http.upload(to, saved.body())));
+              return target.run(
+                  IMAGE_TIMEOUT,
+                  http ->
+                      read(
+                          http.send(
+                              "POST",
+                              to,
+                              HttpExchange.TAR,
+                              saved.body(),
+                              HttpExchange.UNKNOWN_LENGTH)));
             });
     target.checkProgress(loaded, to);
     Matcher name = LOADED.matcher(new String(loaded.body, UTF_8));
@@ -248,7 +270,7 @@ public final class Daemon implements AutoCloseable {
 
   private Reply read(HttpExchange.Response response) throws IOException {
     byte[] body = response.readBody(MAX_RESPONSE_BYTES);
-    if (!response.keepsConnection()) {
+    if (!keepsConnection || !response.keepsConnection()) {
       close();
     }
     return new Reply(response.status(), body);
@@ -288,7 +310,7 @@ public final class Daemon implements AutoCloseable {
     if (open == null) {
       try {
         Transport transport = Transport.open(address);
-        open = new Open(transport, new HttpExchange(transport.input(), transport.output()));
+        open = new Open(transport, new HttpExchange(transport));
       } catch (IOException e) {
         throw unreachable(String.valueOf(e.getMessage()), e);
       }

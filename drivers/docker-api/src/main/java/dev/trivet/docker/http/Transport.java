@@ -1,7 +1,6 @@
 package dev.trivet.docker.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import dev.trivet.common.Program;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,10 +9,10 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** A byte stream to a daemon. Closing it from another thread ends a blocked read or write. */
 sealed interface Transport extends AutoCloseable {
@@ -76,45 +75,30 @@ sealed interface Transport extends AutoCloseable {
   }
 
   /** The standard input and output of ssh. */
-  record Child(Process process, CompletableFuture<String> errors) implements Transport {
-    private static final int MAX_ERROR_BYTES = 4096;
-
+  record Child(Program ssh) implements Transport {
     static Child start(List<String> command) throws IOException {
-      Process process = new ProcessBuilder(command).start();
-      CompletableFuture<String> errors = new CompletableFuture<>();
-      Thread.ofPlatform().daemon().name("ssh-errors").start(() -> collect(process, errors));
-      return new Child(process, errors);
-    }
-
-    private static void collect(Process process, CompletableFuture<String> errors) {
-      try (InputStream stream = process.getErrorStream()) {
-        errors.complete(new String(stream.readNBytes(MAX_ERROR_BYTES), UTF_8));
-        stream.transferTo(OutputStream.nullOutputStream());
-      } catch (IOException _) {
-        errors.complete("");
-      }
+      return new Child(Program.start(command, Path.of("."), Map.of()));
     }
 
     @Override
     public InputStream input() {
-      return process.getInputStream();
+      return ssh.output();
     }
 
     @Override
     public OutputStream output() {
-      return process.getOutputStream();
+      return ssh.input();
     }
 
     @Override
     public String explain(IOException failure) {
-      String printed = errors.completeOnTimeout("", 2, TimeUnit.SECONDS).join().strip();
+      String printed = ssh.errorsWithin(Duration.ofSeconds(2));
       return printed.isEmpty() ? failure.toString() : printed.replaceAll("\\s+", " ");
     }
 
     @Override
     public void close() {
-      // Process.destroy() would also flush the input, and so wait for a blocked writer.
-      process.toHandle().destroy();
+      ssh.close();
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.docker.model;
 
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
+import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests to any daemon whose responses are read. Every failure is a DOCKER_FAILED. A method
- * whose name begins with "find" returns null if the object does not exist, and the others fail.
+ * The requests to any daemon. Every failure is a DOCKER_FAILED. A method whose name begins with
+ * "find" returns null if the object does not exist, and the others fail.
  *
  * <p>A query is what follows the question mark, such as {@link Daemon#filter}, or {@link #ALL}.
  */
@@ -22,8 +23,13 @@ public final class DockerApi {
   /** The query without a filter. */
   public static final String ALL = "";
 
+  /** Of Docker 20.10. */
+  private static final int MINOR_VERSION = 41;
+
   private final Daemon daemon;
-  private final String prefix;
+
+  /** Of each path, such as /v1.41. Null until the daemon was asked for it. */
+  private @Nullable String prefix;
 
   /** Uses the daemon's newest API version. */
   public DockerApi(Daemon daemon) {
@@ -31,11 +37,16 @@ public final class DockerApi {
   }
 
   /**
-   * @param prefix of each path, such as /v1.41
+   * @param prefix of each path; null to ask the daemon for its oldest version
    */
-  public DockerApi(Daemon daemon, String prefix) {
+  public DockerApi(Daemon daemon, @Nullable String prefix) {
     this.daemon = daemon;
     this.prefix = prefix;
+  }
+
+  /** Uses the API version of Docker 20.10, or the daemon's oldest if it no longer has that. */
+  public static DockerApi ofOldestVersion(Daemon daemon) {
+    return new DockerApi(daemon, null);
   }
 
   public SwarmApi swarm() {
@@ -121,9 +132,9 @@ public final class DockerApi {
    * have passed.
    */
   public boolean hasImageEvents(Instant since, Instant until) {
-    return daemon.isLongerThan(
-        "%s/events?since=%s&until=%s&%s"
-            .formatted(prefix, timestamp(since), timestamp(until), Daemon.filter("type", "image")),
+    return isLongerThan(
+        "/events?since=%s&until=%s&%s"
+            .formatted(timestamp(since), timestamp(until), Daemon.filter("type", "image")),
         0);
   }
 
@@ -152,24 +163,67 @@ public final class DockerApi {
     return find("/plugins/" + name + "/json", DockerPlugin::parse);
   }
 
+  /** Returns when it has ended. Docker then ignores its restart policy, but swarm does not. */
+  public void kill(String container) {
+    change("/containers/" + container + "/kill", null);
+  }
+
+  /** Swarm replaces a task whose container has ended, and would not know of a restarted one. */
+  public void restart(DockerContainer container) {
+    if (container.isTask()) {
+      kill(container.id());
+    } else {
+      change("/containers/" + container.id() + "/restart?t=0", null);
+    }
+  }
+
+  /** Sends a POST whose response says nothing. */
+  public void change(String path, @Nullable Json body) {
+    var _ = daemon.require("POST", versioned(path), body);
+  }
+
+  /** As {@link Daemon#upload}. */
+  public void upload(String method, String path, InputStream tar, long length) {
+    var _ = daemon.upload(method, versioned(path), tar, length);
+  }
+
+  /** As {@link Daemon#delete}. */
+  public void delete(String path) {
+    daemon.delete(versioned(path));
+  }
+
+  /** As {@link Daemon#isLongerThan}. */
+  public boolean isLongerThan(String path, int bytes) {
+    return daemon.isLongerThan(versioned(path), bytes);
+  }
+
+  private String versioned(String path) {
+    if (prefix == null) {
+      String oldest = new DockerApi(daemon).oldestApiVersion();
+      int minor = oldest.matches("1\\.[0-9]{1,4}") ? Integer.parseInt(oldest.substring(2)) : 0;
+      prefix = "/v1." + Math.max(MINOR_VERSION, minor);
+    }
+    return prefix + path;
+  }
+
   Json get(String path) {
-    return daemon.get(prefix + path);
+    return daemon.get(versioned(path));
   }
 
   Daemon.Reply getWithin(Duration limit, String path) {
-    return daemon.requireWithin(limit, prefix + path);
+    return daemon.requireWithin(limit, versioned(path));
   }
 
   Json post(String path, @Nullable Json body) {
-    return daemon.require("POST", prefix + path, body).json();
+    return daemon.require("POST", versioned(path), body).json();
   }
 
   void tryDelete(String path) {
-    var _ = daemon.send("DELETE", prefix + path, null);
+    var _ = daemon.send("DELETE", versioned(path), null);
   }
 
   <T> @Nullable T find(String path, Function<Json, T> parser) {
-    Json found = daemon.find(prefix + path);
+    Json found = daemon.find(versioned(path));
     return found == null ? null : parser.apply(found);
   }
 
@@ -180,7 +234,7 @@ public final class DockerApi {
   }
 
   void forEach(String path, String query, Consumer<Json> visitor) {
-    daemon.require("GET", prefix + withQuery(path, query), null).forEach(visitor);
+    daemon.require("GET", versioned(withQuery(path, query)), null).forEach(visitor);
   }
 
   private static String withQuery(String path, String query) {

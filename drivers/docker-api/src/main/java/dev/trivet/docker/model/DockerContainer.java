@@ -82,6 +82,10 @@ public record DockerContainer(
         container.list(MountSpec::parse, "HostConfig", "Mounts"));
   }
 
+  public boolean isTask() {
+    return labels.containsKey(ContainerSummary.TASK_LABEL);
+  }
+
   /** Empty if the label is not set. */
   public String label(String name) {
     return labels.getOrDefault(name, "");

@@ -57,8 +57,7 @@ final class DaemonTest {
   void aTruncatedResponseIsAnError() throws IOException {
     Daemon daemon = playing(OK + "Content-Length: 9\r\n\r\n[]");
 
-    assertThatThrownBy(() -> daemon.get("/services"))
-        .hasMessageContaining("closed during a response");
+    assertThatThrownBy(() -> daemon.get("/services")).hasMessageContaining("Premature end");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.trivet.driver.csi;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.docker.http.UnixHttpClient;
 import dev.trivet.driver.csi.controller.ControllerSettings;
 import dev.trivet.driver.csi.controller.KubernetesController;
 import dev.trivet.driver.csi.kubernetes.Reconcilers;
@@ -101,10 +100,10 @@ public final class CsiDriver implements AutoCloseable {
     try (FileChannel file =
             FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         var _ = file.lock()) {
-      if (!takesOver && UnixHttpClient.isServed(settings.controlSocket())) {
+      if (!takesOver && DriverPaths.isServed(settings.controlSocket())) {
         return null;
       }
-      DriverPaths paths = CsiSettings.corePaths(settings.stateDirectory(), root);
+      DriverPaths paths = DriverPaths.ofCsi(settings.stateDirectory(), root);
       String holder = settings.nodeId() + ", CSI driver";
       ControlSocket.takeOver(
           settings.controlSocket(), client, new TakeoverCheck(client, paths, holder));

@@ -39,7 +39,7 @@ public record CsiSettings(
     for (Path socket :
         List.of(
             registrationSocket(kubeletDirectory, driverName),
-            corePaths(stateDirectory, stateDirectory).keeperSocket())) {
+            DriverPaths.ofCsi(stateDirectory, stateDirectory).keeperSocket())) {
       if (socket.toString().getBytes(UTF_8).length > MAX_SOCKET_BYTES) {
         throw ErrorCode.INVALID_ARGUMENT.exception(
             "the socket path " + socket + " is longer than " + MAX_SOCKET_BYTES + " bytes");
@@ -64,10 +64,6 @@ public record CsiSettings(
   }
 
   Path controlSocket() {
-    return corePaths(stateDirectory, mounts()).socket();
-  }
-
-  static DriverPaths corePaths(Path stateDirectory, Path mounts) {
-    return new DriverPaths(stateDirectory.resolve("control"), mounts);
+    return DriverPaths.ofCsi(stateDirectory, mounts()).socket();
   }
 }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * own credentials are outdated, and the secrets and variables of a container never change.
  */
 final class CredentialOffer {
-  /** A driver of version 0.3 responds that there is no such call. */
   static final String CALL = "/Trivet.OfferCredentials";
 
   private CredentialOffer() {}

@@ -4,6 +4,9 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.common.PrivateDirectory;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.metrics.MetricsPage;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,8 +34,7 @@ public final class DriverCore implements AutoCloseable {
   private final LiveMounts mounts;
   private final MountHandover handover;
   private final MountOpener singleAttempt;
-  private final Thread releaser =
-      Thread.ofPlatform().daemon().name("abandoned-mounts").unstarted(this::releaseAbandoned);
+  private final Duty releaser;
   private volatile boolean isReplaced;
 
   DriverCore(KeeperClient keeper, LiveMounts mounts, MountOpener singleAttempt) {
@@ -40,6 +42,9 @@ public final class DriverCore implements AutoCloseable {
     this.keeper = keeper;
     this.mounts = mounts;
     this.handover = new MountHandover(mounts, keeper);
+    this.releaser =
+        Duty.named("abandoned-mounts", Schedule.every(ABANDONED_CHECK))
+            .running(mounts::releaseAbandoned);
   }
 
   /**
@@ -60,7 +65,7 @@ public final class DriverCore implements AutoCloseable {
       LiveMounts mounts = new LiveMounts(kernel, paths.mounts(), GRACE);
       kernel.resumeAll(mounts);
       DriverCore core = new DriverCore(keeper, mounts, kernel::openOnce);
-      core.releaser.start();
+      DutyRunner.standalone().start(core.releaser);
       return core;
     } catch (IOException | RuntimeException e) {
       keeper.close();
@@ -100,17 +105,6 @@ public final class DriverCore implements AutoCloseable {
     mounts.addMetrics(page);
   }
 
-  private void releaseAbandoned() {
-    try {
-      while (true) {
-        Thread.sleep(ABANDONED_CHECK);
-        mounts.releaseAbandoned();
-      }
-    } catch (InterruptedException _) {
-      // The driver was closed.
-    }
-  }
-
   /**
    * Leaves the mounts to a driver that is waiting for them.
    *
@@ -143,7 +137,7 @@ public final class DriverCore implements AutoCloseable {
   /** Call {@link #drain} or {@link #handOver} first. */
   @Override
   public void close() {
-    releaser.interrupt();
+    releaser.close();
     keeper.close();
   }
 }

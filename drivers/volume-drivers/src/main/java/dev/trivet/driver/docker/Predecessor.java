@@ -1,14 +1,13 @@
 package dev.trivet.driver.docker;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.docker.http.UnixHttpClient;
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -60,13 +59,13 @@ final class Predecessor {
    *     cluster
    */
   static void displace(Path socket, boolean takesOver, Runnable prepare) {
-    if (!UnixHttpClient.isServed(socket) || ask(socket, false).equals(ACCEPTED)) {
+    if (!DriverPaths.isServed(socket) || ask(socket, false).equals(ACCEPTED)) {
       return;
     }
     if (!takesOver) {
       throw ErrorCode.INVALID_ARGUMENT.exception("another process is listening on " + socket);
     }
-    while (UnixHttpClient.isServed(socket)) {
+    while (DriverPaths.isServed(socket)) {
       String obstacle;
       try {
         prepare.run();
@@ -96,11 +95,10 @@ final class Predecessor {
 
   private static String post(Path socket, String call, String body) {
     try {
-      return new UnixHttpClient(socket, TIMEOUT)
-          .send("POST", call, "application/json", body.getBytes(UTF_8))
-          .body();
-    } catch (IOException e) {
-      return e.toString();
+      Daemon driver = Daemon.connectingEachTime(socket, TIMEOUT);
+      return driver.send("POST", call, Json.parse(body)).json().toString();
+    } catch (TrivetException e) {
+      return "the call %s failed: %s".formatted(call, e.getCause());
     }
   }
 }

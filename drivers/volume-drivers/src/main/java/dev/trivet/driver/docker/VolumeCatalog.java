@@ -1,10 +1,11 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.client.Volumes;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.spares.Spares;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.UpdateVolume;
@@ -18,8 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The cluster's volumes as the driver sees them. Every response updates the {@link KnownVolumes},
@@ -28,11 +27,10 @@ import org.slf4j.LoggerFactory;
  */
 final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   private static final Duration REFRESH = Duration.ofSeconds(5);
-  private static final Logger LOG = LoggerFactory.getLogger(VolumeCatalog.class);
 
   private final Volumes volumes;
   private final KnownVolumes known;
-  private final Thread refresher;
+  private final Duty refresher;
 
   /** Of each volume that was read. */
   private final Map<String, Summary> byName = new ConcurrentHashMap<>();
@@ -50,7 +48,9 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   private VolumeCatalog(Volumes volumes, KnownVolumes known) {
     this.volumes = volumes;
     this.known = known;
-    this.refresher = Thread.ofVirtual().name("trivet-volume-names").unstarted(this::keepFresh);
+    this.refresher =
+        Duty.named("volume-names", Schedule.timeCritical(REFRESH).startingAtOnce())
+            .running(this::refresh);
   }
 
   /**
@@ -61,7 +61,7 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
   static VolumeCatalog start(Volumes volumes, Path directory) {
     KnownVolumes known = KnownVolumes.load(DriverPaths.knownVolumes(directory));
     VolumeCatalog catalog = new VolumeCatalog(volumes, known);
-    catalog.refresher.start();
+    DutyRunner.standalone().start(catalog.refresher);
     return catalog;
   }
 
@@ -188,24 +188,6 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
     return all.stream().map(VolumeRecord::getName).toList();
   }
 
-  private void keepFresh() {
-    try {
-      while (true) {
-        try {
-          refresh();
-        } catch (TrivetException e) {
-          LOG.debug(
-              getMarker("VolumeCatalog.cannot-refresh-the-volume-names"),
-              "cannot refresh the volume names: {}",
-              e.getMessage());
-        }
-        Thread.sleep(REFRESH);
-      }
-    } catch (InterruptedException _) {
-      // The catalog was closed.
-    }
-  }
-
   /** A name that is missing from the list may be newer than the list, or another user's. */
   private void refresh() {
     Set<String> unlisted = new HashSet<>(known.names());
@@ -223,7 +205,7 @@ final class VolumeCatalog implements Spares.Catalog, AutoCloseable {
 
   @Override
   public void close() {
-    refresher.interrupt();
+    refresher.close();
     known.close();
   }
 }

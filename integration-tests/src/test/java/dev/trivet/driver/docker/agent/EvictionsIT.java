@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.common.Program;
 import dev.trivet.foreign.ForeignProgram;
-import dev.trivet.installer.compose.Program;
 import dev.trivet.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.trivet.common.Program;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.foreign.ForeignProgram;
@@ -24,7 +25,7 @@ final class KeeperFilesIT {
     var _ = ForeignProgram.PERL.require();
     String busybox = ForeignProgram.BUSYBOX.require().toString();
     Path tar = new KeeperFiles(Path.of("../deploy/image/keeper").toRealPath()).pack("{}");
-    var _ = Programs.output(List.of(busybox, "tar", "-xf", tar.toString(), "-C", "" + directory));
+    var _ = Program.outputOf(List.of(busybox, "tar", "-xf", tar.toString(), "-C", "" + directory));
     Files.delete(tar);
     Path root = directory.resolve("rootfs");
     Path log = directory.resolve("log");

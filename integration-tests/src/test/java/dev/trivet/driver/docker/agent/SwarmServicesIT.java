@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.trivet.cli.Cli;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
@@ -125,7 +127,11 @@ final class SwarmServicesIT {
             VolumePlugin.start(
                 directory.resolve("trivet.sock"), directory.resolve("mounts"), connect(cluster));
         ServerWatch _ =
-            ServerWatch.start(plugin, () -> new DockerEngine(socket(), Duration.ofMinutes(1)))) {
+            ServerWatch.start(
+                plugin,
+                () ->
+                    DockerApi.ofOldestVersion(
+                        Daemon.connectingEachTime(socket(), Duration.ofMinutes(1))))) {
       client.volumes().create("shop_data", 0, false);
       await().until(() -> !status().out().contains("no complete report"));
       assertThat(status().out()).containsPattern("old +NO").contains("/srv/uploads");

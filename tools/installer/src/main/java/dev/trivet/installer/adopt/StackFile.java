@@ -3,11 +3,11 @@ package dev.trivet.installer.adopt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import dev.trivet.common.Program;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.compose.ComposeProject;
-import dev.trivet.installer.compose.Program;
 import dev.trivet.installer.compose.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;

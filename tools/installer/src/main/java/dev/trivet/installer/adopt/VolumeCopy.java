@@ -2,9 +2,9 @@ package dev.trivet.installer.adopt;
 
 import com.google.common.io.CountingOutputStream;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.Program;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.installer.compose.Program;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.posix.Modes;
 import java.io.IOException;

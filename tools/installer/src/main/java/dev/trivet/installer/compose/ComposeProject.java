@@ -1,5 +1,6 @@
 package dev.trivet.installer.compose;
 
+import dev.trivet.common.Program;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

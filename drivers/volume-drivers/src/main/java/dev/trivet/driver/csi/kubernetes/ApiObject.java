@@ -1,15 +1,11 @@
 package dev.trivet.driver.csi.kubernetes;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
+import dev.trivet.docker.http.Json;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /** A Kubernetes object or a part of one. As in the API, a missing field reads as empty. */
 public record ApiObject(JsonObject json) {
@@ -56,43 +52,35 @@ public record ApiObject(JsonObject json) {
   }
 
   public boolean has(String... path) {
-    return !at(path).isJsonNull();
+    return at(path).has();
   }
 
   /** A string, number or boolean. */
   public String text(String... path) {
-    return at(path) instanceof JsonPrimitive value ? value.getAsString() : "";
+    return at(path).text();
   }
 
   public ApiObject object(String... path) {
-    return new ApiObject(at(path) instanceof JsonObject value ? value : new JsonObject());
+    return of(at(path));
   }
 
   public List<ApiObject> objects(String... path) {
-    return elements(path).stream().map(each -> new ApiObject(each.getAsJsonObject())).toList();
+    return at(path).list().stream().map(ApiObject::of).toList();
   }
 
   public List<String> texts(String... path) {
-    return elements(path).stream().map(JsonElement::getAsString).toList();
+    return at(path).texts();
   }
 
   public Map<String, String> textMap(String... path) {
-    ApiObject map = object(path);
-    return map.json.keySet().stream().collect(Collectors.toMap(key -> key, map::text));
+    return at(path).textFields();
   }
 
-  private List<JsonElement> elements(String... path) {
-    return at(path) instanceof JsonArray array ? array.asList() : List.of();
+  private Json at(String... path) {
+    return new Json(json).at(path);
   }
 
-  private JsonElement at(String... path) {
-    JsonElement value = json;
-    for (String field : path) {
-      value =
-          value instanceof JsonObject parent && parent.has(field)
-              ? parent.get(field)
-              : JsonNull.INSTANCE;
-    }
-    return value;
+  private static ApiObject of(Json value) {
+    return new ApiObject(value.element() instanceof JsonObject object ? object : new JsonObject());
   }
 }

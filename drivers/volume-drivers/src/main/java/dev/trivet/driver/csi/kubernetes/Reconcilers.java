@@ -1,28 +1,20 @@
 package dev.trivet.driver.csi.kubernetes;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
-import dev.trivet.errors.Outage;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs each reconciler on its own thread, so that a slow one does not delay the others. */
 public final class Reconcilers implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Reconcilers.class);
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Schedule SCHEDULE =
+      Schedule.timeCritical(Duration.ofSeconds(1)).startingAtOnce();
 
-  private final List<Thread> threads;
-  private volatile boolean isClosed;
+  private final DutyRunner duties = DutyRunner.standalone();
 
-  private Reconcilers(List<Reconciler> reconcilers, BooleanSupplier mayRun) {
-    this.threads =
-        reconcilers.stream()
-            .map(each -> Thread.ofVirtual().name("reconciler").unstarted(() -> run(each, mayRun)))
-            .toList();
-  }
+  private Reconcilers() {}
 
   /**
    * Starts the threads.
@@ -30,45 +22,25 @@ public final class Reconcilers implements AutoCloseable {
    * @param mayRun checked before each pass
    */
   public static Reconcilers start(List<Reconciler> reconcilers, BooleanSupplier mayRun) {
-    Reconcilers running = new Reconcilers(reconcilers, mayRun);
-    running.threads.forEach(Thread::start);
+    Reconcilers running = new Reconcilers();
+    reconcilers.forEach(each -> running.duties.start(dutyOf(each, mayRun)));
     return running;
   }
 
-  private void run(Reconciler reconciler, BooleanSupplier mayRun) {
-    Outage outage = new Outage();
-    try (reconciler) {
-      while (!isClosed) {
-        try {
-          if (mayRun.getAsBoolean()) {
-            reconciler.reconcile();
-            if (outage.ended()) {
-              LOG.info(
-                  getMarker("Reconcilers.recovered"),
-                  "{} works again",
-                  reconciler.getClass().getSimpleName());
-            }
-          }
-        } catch (RuntimeException e) {
-          if (!isClosed && outage.failed(e.toString())) {
-            LOG.warn(
-                getMarker("Reconcilers.failed"),
-                "{} failed and will retry: {}",
-                reconciler.getClass().getSimpleName(),
-                e.toString());
-          }
-        }
-        Thread.sleep(INTERVAL);
-      }
-    } catch (InterruptedException _) {
-      // The reconcilers were closed.
-    }
+  private static Duty dutyOf(Reconciler reconciler, BooleanSupplier mayRun) {
+    return Duty.named(reconciler.getClass().getName().replaceFirst(".*\\.", ""), SCHEDULE)
+        .endingWith(reconciler::close)
+        .running(
+            () -> {
+              if (mayRun.getAsBoolean()) {
+                reconciler.reconcile();
+              }
+            });
   }
 
   /** Interrupts the threads without waiting for them. */
   @Override
   public void close() {
-    isClosed = true;
-    threads.forEach(Thread::interrupt);
+    duties.closeAll();
   }
 }

@@ -1,21 +1,17 @@
 package dev.trivet.driver.csi.kubernetes;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
-import dev.trivet.errors.Outage;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A copy of a collection, kept up to date by a watch. It may lag. Thread-safe. */
 public final class WatchCache implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(WatchCache.class);
-  private static final Duration MIN_BACKOFF = Duration.ofMillis(200);
-  private static final Duration MAX_BACKOFF = Duration.ofSeconds(10);
+  private static final Schedule SCHEDULE = Schedule.every(Duration.ofMillis(200)).startingAtOnce();
 
   /** Further objects are left out, and the collection is listed again after each watch. */
   private static final int MAX_OBJECTS = 5_000;
@@ -23,7 +19,7 @@ public final class WatchCache implements AutoCloseable {
   private final KubernetesApi api;
   private final String path;
   private final Predicate<ApiObject> filter;
-  private final Thread thread = Thread.ofVirtual().name("kubernetes-watch").unstarted(this::run);
+  private final Duty duty;
   private volatile Map<String, ApiObject> byUid = Map.of();
   private volatile String version = "";
   private volatile boolean isCurrent;
@@ -33,6 +29,7 @@ public final class WatchCache implements AutoCloseable {
     this.api = api;
     this.path = path;
     this.filter = filter;
+    this.duty = Duty.named("watch of " + path, SCHEDULE).running(this::step);
   }
 
   public static WatchCache start(KubernetesApi api, String path) {
@@ -42,7 +39,7 @@ public final class WatchCache implements AutoCloseable {
   /** Holds only the objects that pass the filter. */
   public static WatchCache start(KubernetesApi api, String path, Predicate<ApiObject> filter) {
     WatchCache cache = new WatchCache(api, path, filter);
-    cache.thread.start();
+    DutyRunner.standalone().start(cache.duty);
     return cache;
   }
 
@@ -55,32 +52,12 @@ public final class WatchCache implements AutoCloseable {
     return isCurrent && !hasOverflowed;
   }
 
-  private void run() {
-    Outage outage = new Outage();
-    Duration backoff = MIN_BACKOFF;
+  private void step() {
     try {
-      while (true) {
-        try {
-          follow();
-          if (outage.ended()) {
-            LOG.info(getMarker("WatchCache.recovered"), "the watch of {} works again", path);
-          }
-          backoff = MIN_BACKOFF;
-        } catch (RuntimeException e) {
-          isCurrent = false;
-          if (thread.isInterrupted()) {
-            return;
-          }
-          if (outage.failed(String.valueOf(e.getMessage()))) {
-            LOG.warn(
-                getMarker("WatchCache.failed"), "failed to watch {}: {}", path, e.getMessage());
-          }
-          backoff = Duration.ofMillis(Math.min(2 * backoff.toMillis(), MAX_BACKOFF.toMillis()));
-        }
-        Thread.sleep(backoff);
-      }
-    } catch (InterruptedException _) {
-      // The cache was closed.
+      follow();
+    } catch (RuntimeException e) {
+      isCurrent = false;
+      throw e;
     }
   }
 
@@ -120,6 +97,6 @@ public final class WatchCache implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.interrupt();
+    duty.close();
   }
 }

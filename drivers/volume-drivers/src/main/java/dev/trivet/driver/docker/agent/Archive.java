@@ -1,5 +1,6 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.common.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +33,6 @@ final class Archive {
   private static byte[] tar(List<String> arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of(BUSYBOX, "tar", "-c"));
     command.addAll(arguments);
-    return Programs.output(command);
+    return Program.outputOf(command);
   }
 }

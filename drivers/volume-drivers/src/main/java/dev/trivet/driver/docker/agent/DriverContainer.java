@@ -40,7 +40,7 @@ record DriverContainer(String image, String endpoints, Access access) {
   /** Its value is a checksum of the container's settings. */
   private static final String LABEL = "dev.trivet.driver";
 
-  /** Marks a driver that can hand its mounts to the next one. */
+  /** Without it, the agent of 0.6.0 would not let this driver hand over on the way back. */
   private static final String HANDOVER_LABEL = "dev.trivet.handover";
 
   /** The image's entry point derives the JVM's sizes from this. */
@@ -82,10 +82,6 @@ record DriverContainer(String image, String endpoints, Access access) {
   /** Whether an inspected container was made from these settings. */
   boolean describes(DockerContainer container) {
     return container.label(LABEL).equals(label());
-  }
-
-  static boolean canHandOver(DockerContainer container) {
-    return container.label(HANDOVER_LABEL).equals("1");
   }
 
   String label() {

@@ -1,7 +1,10 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.docker.http.Json;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.DockerVolume;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
@@ -11,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps the driver's container running with the wanted settings.
  *
  * <p>A running driver is replaced by renaming it and starting the new one alongside it. The new one
- * takes the mounts over once it can reach the cluster, and the old one then exits. A driver that
- * cannot hand over is replaced only while no volume is in use.
+ * takes the mounts over once it can reach the cluster, and the old one then exits. Without a keeper
+ * it cannot hand over, and is replaced only while no volume is in use.
  */
 final class DriverSupervisor {
   /** What serves the volumes. */
@@ -21,7 +24,7 @@ final class DriverSupervisor {
     CURRENT,
     /** The previous driver, until the wanted one has taken over. */
     HANDING_OVER,
-    /** A driver with other settings that cannot hand over. */
+    /** A driver with other settings and without a keeper. */
     OUTDATED,
     /** Nothing yet. */
     STARTING
@@ -35,17 +38,17 @@ final class DriverSupervisor {
   private static final String OWN_VOLUMES =
       "filters=%7B%22driver%22:%5B%22" + DriverContainer.DRIVER + "%22%5D%7D";
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Consumer<String> log;
 
-  DriverSupervisor(DockerEngine engine, Consumer<String> log) {
-    this.engine = engine;
+  DriverSupervisor(DockerApi docker, Consumer<String> log) {
+    this.docker = docker;
     this.log = log;
   }
 
   /** Whether the driver's container is running. One cheap request. */
-  boolean isRunning() throws IOException {
-    DockerContainer found = engine.findContainer(DriverContainer.NAME);
+  boolean isRunning() {
+    DockerContainer found = docker.findContainer(DriverContainer.NAME);
     return found != null && found.state().isRunning();
   }
 
@@ -55,12 +58,12 @@ final class DriverSupervisor {
    * @param hasKeeper whether the keeper is running
    */
   State reconcile(DriverContainer wanted, boolean hasKeeper) throws IOException {
-    DockerContainer previous = engine.findContainer(PREVIOUS_NAME);
+    DockerContainer previous = docker.findContainer(PREVIOUS_NAME);
     boolean isPreviousServing = isSteady(previous);
     if (previous != null && !isPreviousServing) {
-      engine.delete(PREVIOUS + "?force=1&v=1");
+      docker.delete(PREVIOUS + "?force=1&v=1");
     }
-    DockerContainer found = engine.findContainer(DriverContainer.NAME);
+    DockerContainer found = docker.findContainer(DriverContainer.NAME);
     if (found != null && wanted.describes(found)) {
       if (!found.state().isRunning()) {
         start(wanted);
@@ -71,20 +74,21 @@ final class DriverSupervisor {
     }
     if (found != null) {
       boolean isServing = isSteady(found) && !isPreviousServing;
-      if (isServing && hasKeeper && DriverContainer.canHandOver(found)) {
+      if (isServing && hasKeeper) {
         log.accept("replacing the driver: its settings changed");
-        engine.post(DRIVER + "/update", "{\"RestartPolicy\":{\"Name\":\"no\"}}");
-        engine.post(DRIVER + "/rename?name=" + PREVIOUS_NAME, "");
+        docker.change(DRIVER + "/update", Json.parse("{\"RestartPolicy\":{\"Name\":\"no\"}}"));
+        docker.change(DRIVER + "/rename?name=" + PREVIOUS_NAME, null);
         isPreviousServing = true;
       } else if (isServing && areVolumesInUse()) {
         return State.OUTDATED;
       } else {
         log.accept("replacing the driver: its settings changed");
-        engine.post(DRIVER + "/stop?t=" + DriverContainer.STOP_SECONDS, "");
-        engine.delete(DRIVER + "?force=1&v=1");
+        docker.change(DRIVER + "/stop?t=" + DriverContainer.STOP_SECONDS, null);
+        docker.delete(DRIVER + "?force=1&v=1");
       }
     }
-    engine.post("/containers/create?name=" + DriverContainer.NAME, wanted.createBody());
+    docker.change(
+        "/containers/create?name=" + DriverContainer.NAME, Json.parse(wanted.createBody()));
     start(wanted);
     return isPreviousServing ? State.HANDING_OVER : State.STARTING;
   }
@@ -93,12 +97,12 @@ final class DriverSupervisor {
    * Whether the driver responds to Docker, which it does only once it has taken the keeper's
    * descriptors.
    */
-  boolean responds() throws IOException {
+  boolean responds() {
     return ownVolumes().warnings().isEmpty();
   }
 
-  private DockerVolume.Listing ownVolumes() throws IOException {
-    return engine.read(docker -> docker.volumes(OWN_VOLUMES));
+  private DockerVolume.Listing ownVolumes() {
+    return docker.volumes(OWN_VOLUMES);
   }
 
   /** A container that keeps crashing does not serve any mount. */
@@ -109,14 +113,15 @@ final class DriverSupervisor {
   /** Secrets are copied before each start, because the agent may have died after the create. */
   private void start(DriverContainer wanted) throws IOException {
     if (!wanted.access().files().isEmpty()) {
-      engine.putArchive(DRIVER + "/archive?path=/", Archive.of(Path.of("/"), Access.FOLDER));
+      byte[] tar = Archive.of(Path.of("/"), Access.FOLDER);
+      docker.upload("PUT", DRIVER + "/archive?path=/", new ByteArrayInputStream(tar), tar.length);
     }
-    engine.post(DRIVER + "/start", "");
+    docker.change(DRIVER + "/start", null);
   }
 
   /** Only the driver knows of a container that is just starting: its volumes are mounted. */
-  private boolean areVolumesInUse() throws IOException {
-    if (engine.runningContainers().stream()
+  private boolean areVolumesInUse() {
+    if (docker.containers(DockerApi.ALL).stream()
         .anyMatch(container -> !VolumeUsers.volumesOf(container.mounts()).isEmpty())) {
       return true;
     }

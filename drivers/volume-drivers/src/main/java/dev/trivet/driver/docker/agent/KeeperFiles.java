@@ -2,6 +2,7 @@ package dev.trivet.driver.docker.agent;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ record KeeperFiles(Path script) implements KeeperPlugin.Packer {
   /** Each under its own name, and under the names of the links that the loader looks for. */
   private Set<Path> neededFiles() throws IOException {
     String listing =
-        new String(Programs.output(List.of(PERL, script.toString(), "--files")), UTF_8);
+        new String(Program.outputOf(List.of(PERL, script.toString(), "--files")), UTF_8);
     List<Path> loaded = listing.lines().map(Path::of).toList();
     Set<Path> names = new TreeSet<>(loaded);
     names.add(Path.of(PERL));

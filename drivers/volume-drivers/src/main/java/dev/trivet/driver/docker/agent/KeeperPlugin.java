@@ -1,10 +1,14 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerPlugin;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -31,26 +35,21 @@ final class KeeperPlugin {
     Path pack(String config) throws IOException;
   }
 
-  /** A condition that is checked with Docker. */
-  interface Check {
-    boolean passes() throws IOException;
-  }
-
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Packer packer;
   private final Consumer<String> log;
   private long backoffNanos = FIRST_BACKOFF.toNanos();
   private long nextAttemptNanos = System.nanoTime();
 
-  KeeperPlugin(DockerEngine engine, Packer packer, Consumer<String> log) {
-    this.engine = engine;
+  KeeperPlugin(DockerApi docker, Packer packer, Consumer<String> log) {
+    this.docker = docker;
     this.packer = packer;
     this.log = log;
   }
 
   /** Whether a keeper of any version is running. */
-  boolean isRunning() throws IOException {
-    DockerPlugin found = engine.findPlugin(NAME);
+  boolean isRunning() {
+    DockerPlugin found = docker.findPlugin(NAME);
     return found != null && found.isEnabled();
   }
 
@@ -62,25 +61,22 @@ final class KeeperPlugin {
    * @param mayReplace whether a driver has all descriptors and is not about to hand them over
    * @return whether the keeper of this version is running
    */
-  boolean install(Check mayReplace) {
+  boolean install(BooleanSupplier mayReplace) {
     if (System.nanoTime() - nextAttemptNanos < 0) {
       return false;
     }
     try {
-      DockerPlugin found = engine.findPlugin(NAME);
-      if (found != null && !isCurrent(found)) {
-        if (found.isEnabled() && !mayReplace.passes()) {
+      DockerPlugin found = docker.findPlugin(NAME);
+      boolean isCurrent = found != null && found.entrypoint().contains(KeeperFiles.SCRIPT);
+      if (!isCurrent) {
+        if (found != null && found.isEnabled() && !mayReplace.getAsBoolean()) {
           return false;
         }
-        engine.delete(PLUGIN + "?force=1");
-        found = null;
-      }
-      if (found == null) {
         log.accept("installing the plugin " + NAME);
-        create();
+        create(found != null);
       }
-      if (found == null || !found.isEnabled()) {
-        engine.post(PLUGIN + "/enable?timeout=0", "");
+      if (found == null || !isCurrent || !found.isEnabled()) {
+        docker.change(PLUGIN + "/enable?timeout=0", null);
       }
       if (backoffNanos > FIRST_BACKOFF.toNanos()) {
         // The installer reports the warning below until another line names the plugin.
@@ -88,7 +84,7 @@ final class KeeperPlugin {
       }
       backoffNanos = FIRST_BACKOFF.toNanos();
       return true;
-    } catch (IOException e) {
+    } catch (IOException | TrivetException e) {
       nextAttemptNanos = System.nanoTime() + backoffNanos;
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
       log.accept(
@@ -98,14 +94,14 @@ final class KeeperPlugin {
     }
   }
 
-  private static boolean isCurrent(DockerPlugin plugin) {
-    return plugin.entrypoint().contains(KeeperFiles.SCRIPT);
-  }
-
-  private void create() throws IOException {
+  /** The old keeper stays as long as it can, because mounts end with a driver that has none. */
+  private void create(boolean replaces) throws IOException {
     Path tar = packer.pack(config());
-    try {
-      engine.postArchive("/plugins/create?name=" + NAME, tar);
+    try (InputStream content = Files.newInputStream(tar)) {
+      if (replaces) {
+        docker.delete(PLUGIN + "?force=1");
+      }
+      docker.upload("POST", "/plugins/create?name=" + NAME, content, Files.size(tar));
     } finally {
       Files.deleteIfExists(tar);
     }

@@ -6,7 +6,6 @@ import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.LocalVolume;
 import dev.trivet.docker.model.MountPoint;
-import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -36,7 +35,7 @@ final class LocalTwins {
     REMOVE
   }
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Function<String, Optional<Instant>> creationInCluster;
   private final Consumer<String> log;
 
@@ -47,17 +46,17 @@ final class LocalTwins {
    * @param creationInCluster when the Trivet volume of a name was created, if there is one
    */
   LocalTwins(
-      DockerEngine engine,
+      DockerApi docker,
       Function<String, Optional<Instant>> creationInCluster,
       Consumer<String> log) {
-    this.engine = engine;
+    this.docker = docker;
     this.creationInCluster = creationInCluster;
     this.log = log;
   }
 
   /** Returns whether it has stopped a container, which swarm will start again. */
-  boolean check() throws IOException {
-    List<LocalVolume> local = engine.read(DockerApi::localVolumes);
+  boolean check() {
+    List<LocalVolume> local = docker.localVolumes();
     withFiles.retainAll(local);
     boolean hasStopped = false;
     for (LocalVolume volume : local) {
@@ -70,7 +69,7 @@ final class LocalTwins {
     return hasStopped;
   }
 
-  private boolean check(LocalVolume twin, Instant createdInCluster) throws IOException {
+  private boolean check(LocalVolume twin, Instant createdInCluster) {
     List<DockerContainer> users = usersOf(twin);
     if (users.isEmpty()) {
       return false;
@@ -90,16 +89,16 @@ final class LocalTwins {
           ("stopping container %s: it has a local volume %s instead of Trivet's. If that stays,"
                   + " save its files, and remove its containers and the volume on this server")
               .formatted(user.name(), twin.name()));
-      engine.kill(user.id());
+      docker.kill(user.id());
     }
     // A container can have written until it was killed. A plain one is its owner's to remove.
     if (action == Action.REMOVE
-        && users.stream().allMatch(DockerEngine::isTask)
+        && users.stream().allMatch(DockerContainer::isTask)
         && isEmpty(twin, users.getFirst())) {
       for (DockerContainer user : users) {
-        engine.delete("/containers/" + user.id());
+        docker.delete("/containers/" + user.id());
       }
-      engine.delete("/volumes/" + twin.name());
+      docker.delete("/volumes/" + twin.name());
       log.accept("removed the empty local volume " + twin.name());
     }
     return !running.isEmpty();
@@ -128,11 +127,11 @@ final class LocalTwins {
     return isOwn ? Action.LEAVE : Action.STOP_CONTAINERS;
   }
 
-  private List<DockerContainer> usersOf(LocalVolume twin) throws IOException {
+  private List<DockerContainer> usersOf(LocalVolume twin) {
     List<DockerContainer> users = new ArrayList<>();
     String query = "all=1&" + Daemon.filter("volume", twin.name());
-    for (ContainerSummary listed : engine.read(docker -> docker.containers(query))) {
-      DockerContainer user = engine.findContainer(listed.id());
+    for (ContainerSummary listed : docker.containers(query)) {
+      DockerContainer user = docker.findContainer(listed.id());
       if (user != null && pathOf(twin, user).isPresent()) {
         users.add(user);
       }
@@ -149,11 +148,11 @@ final class LocalTwins {
   }
 
   /** The driver cannot see Docker's directory, so it asks for the files through a container. */
-  private boolean isEmpty(LocalVolume twin, DockerContainer user) throws IOException {
+  private boolean isEmpty(LocalVolume twin, DockerContainer user) {
     String path = URLEncoder.encode(pathOf(twin, user).orElseThrow(), StandardCharsets.UTF_8);
     return user.requestedMounts().stream()
             .noneMatch(mount -> mount.source().equals(twin.name()) && !mount.subpath().isEmpty())
-        && !engine.isLongerThan(
+        && !docker.isLongerThan(
             "/containers/%s/archive?path=%s".formatted(user.id(), path), EMPTY_ARCHIVE_BYTES);
   }
 }

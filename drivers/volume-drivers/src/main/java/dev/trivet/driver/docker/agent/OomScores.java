@@ -1,13 +1,18 @@
 package dev.trivet.driver.docker.agent;
 
+import static org.slf4j.MarkerFactory.getMarker;
+
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
-import java.io.IOException;
+import dev.trivet.errors.TrivetException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes Linux kill an application before this server's node or driver when memory is short.
@@ -17,29 +22,31 @@ import java.util.Set;
  * processes, and nothing depends on its success.
  */
 final class OomScores {
+  private static final Logger LOG = LoggerFactory.getLogger(OomScores.class);
+
   /** As Docker's own. The kernel deducts half of the server's memory from the process's size. */
   private static final int ADJUSTMENT = -500;
 
   private static final String HELPER = "trivet-oom-score";
   private static final String NODE_SERVICE = "trivet_node-[0-9]+";
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
 
   /** The ids of the running containers that were tried. */
   private final Set<String> tried = new HashSet<>();
 
-  OomScores(DockerEngine engine) {
-    this.engine = engine;
+  OomScores(DockerApi docker) {
+    this.docker = docker;
   }
 
-  void lower(List<ContainerSummary> running) throws IOException {
+  void lower(List<ContainerSummary> running) {
     tried.retainAll(running.stream().map(ContainerSummary::id).toList());
     for (ContainerSummary listed : running) {
       if ((listed.name().equals(DriverContainer.NAME)
               || listed.label(ContainerSummary.SERVICE_NAME_LABEL).matches(NODE_SERVICE))
           && tried.add(listed.id())) {
-        DockerContainer driver = engine.findContainer(DriverContainer.NAME);
-        long pid = engine.read(docker -> docker.pidOf(listed.id()));
+        DockerContainer driver = docker.findContainer(DriverContainer.NAME);
+        long pid = docker.pidOf(listed.id());
         if (driver != null && pid != 0) {
           run(request(driver.imageId(), pid));
         }
@@ -64,21 +71,25 @@ final class OomScores {
     return request;
   }
 
-  private void run(Json request) throws IOException {
-    String id = engine.read(docker -> docker.createContainer(request));
+  private void run(Json request) {
+    String id = docker.createContainer(request);
     try {
-      engine.post("/containers/" + id + "/start", "");
-      long code = engine.read(docker -> docker.awaitExit(id));
+      docker.change("/containers/" + id + "/start", null);
+      long code = docker.awaitExit(id);
       if (code != 0) {
-        throw new IOException("its helper exited with " + code);
+        warn("its helper exited with " + code);
       }
-    } catch (IOException e) {
-      throw new IOException(
-          "failed to lower an OOM score, so Linux may kill Trivet before an application: "
-              + e.getMessage(),
-          e);
+    } catch (TrivetException e) {
+      warn(String.valueOf(e.getMessage()));
     } finally {
-      engine.delete("/containers/" + id + "?force=1");
+      docker.delete("/containers/" + id + "?force=1");
     }
+  }
+
+  private static void warn(String reason) {
+    LOG.warn(
+        getMarker("OomScores.failed"),
+        "failed to lower an OOM score, so Linux may kill Trivet before an application: {}",
+        reason);
   }
 }

@@ -1,11 +1,11 @@
 package dev.trivet.driver.docker.agent;
 
 import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.driver.docker.VolumeOptions;
 import dev.trivet.errors.TrivetException;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +22,7 @@ final class OptionWatch {
     VolumeOptions.Result apply(MountSpec mount, boolean isNew);
   }
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Volumes volumes;
   private final Instant since;
   private final Consumer<String> log;
@@ -33,18 +33,18 @@ final class OptionWatch {
   /**
    * @param since a container that started earlier was another driver's concern
    */
-  OptionWatch(DockerEngine engine, Volumes volumes, Instant since, Consumer<String> log) {
-    this.engine = engine;
+  OptionWatch(DockerApi docker, Volumes volumes, Instant since, Consumer<String> log) {
+    this.docker = docker;
     this.volumes = volumes;
     this.since = since;
     this.log = log;
   }
 
-  void check(List<ContainerSummary> running) throws IOException {
+  void check(List<ContainerSummary> running) {
     settled.retainAll(running.stream().map(ContainerSummary::id).toList());
     for (ContainerSummary listed : running) {
       if (!settled.contains(listed.id()) && !VolumeUsers.volumesOf(listed.mounts()).isEmpty()) {
-        DockerContainer container = engine.findContainer(listed.id());
+        DockerContainer container = docker.findContainer(listed.id());
         if (container != null && container.state().isSteady() && settle(container)) {
           settled.add(listed.id());
         }
@@ -52,7 +52,7 @@ final class OptionWatch {
     }
   }
 
-  private boolean settle(DockerContainer container) throws IOException {
+  private boolean settle(DockerContainer container) {
     boolean isNew = container.state().startedAt().isAfter(since);
     List<String> names = VolumeUsers.volumesOf(container.mounts());
     Set<VolumeOptions.Result> results = new HashSet<>();
@@ -65,14 +65,14 @@ final class OptionWatch {
         return true;
       }
       log.accept("stopping container %s: %s".formatted(container.name(), e.getMessage()));
-      engine.kill(container.id());
+      docker.kill(container.id());
       return false;
     }
     if (results.contains(VolumeOptions.Result.NEEDS_NEW_MOUNT)) {
       log.accept(
           "restarting container %s: the option shared of its volume has changed"
               .formatted(container.name()));
-      engine.restart(container);
+      docker.restart(container);
     }
     return !results.contains(VolumeOptions.Result.POSTPONED);
   }

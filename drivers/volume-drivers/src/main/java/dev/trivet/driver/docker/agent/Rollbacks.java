@@ -8,6 +8,7 @@ import dev.trivet.docker.model.Service;
 import dev.trivet.docker.swarm.RollbackTarget;
 import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.errors.TrivetException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
@@ -27,16 +28,15 @@ final class Rollbacks {
   /**
    * Returns the time until the next call.
    *
-   * @throws TrivetException if swarm has rejected a spec, after the other rollbacks
+   * @throws IOException if swarm has rejected a spec, after the other rollbacks
    */
-  Duration completeAll() {
-    TrivetException failure = null;
+  Duration completeAll() throws IOException {
+    IOException failure = null;
     for (Service service : labelled()) {
       try {
         RollbackTarget.requested(service).ifPresent(spec -> complete(service, spec));
       } catch (TrivetException e) {
-        failure =
-            e.code().exception("cannot roll " + service.name() + " back: " + e.getMessage(), e);
+        failure = new IOException("cannot roll " + service.name() + " back: " + e.getMessage(), e);
       }
     }
     if (failure != null) {

@@ -1,15 +1,16 @@
 package dev.trivet.driver.docker.agent;
 
 import static java.util.Objects.requireNonNull;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.driver.docker.failover.Evictions;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.services.ServerReport;
 import dev.trivet.proto.services.ServicesGrpc;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -17,15 +18,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The work that a driver does for the agent that started it. Each task has its own thread, because
  * a cluster or a swarm without a leader keeps requests waiting.
  */
 public final class ServerWatch implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ServerWatch.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(4);
   private static final Duration SUSPECT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration INTERVAL_AFTER_FAILURE = Duration.ofSeconds(30);
@@ -34,17 +32,11 @@ public final class ServerWatch implements AutoCloseable {
   /** The previous driver may not have seen a container that started this long before its end. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(30);
 
-  private interface Round {
-    /** Returns the time until the next round. */
-    Duration run() throws IOException;
-  }
-
   private final @Nullable Evictions evictions;
-  private final List<Thread> threads;
+  private final DutyRunner duties = DutyRunner.standalone();
 
-  private ServerWatch(@Nullable Evictions evictions, List<Thread> threads) {
+  private ServerWatch(@Nullable Evictions evictions) {
     this.evictions = evictions;
-    this.threads = threads;
   }
 
   /**
@@ -55,19 +47,19 @@ public final class ServerWatch implements AutoCloseable {
   public static ServerWatch start(VolumePlugin plugin, boolean evicts) {
     return start(
         plugin,
-        DockerEngine::local,
+        VolumeAgent::localDocker,
         Evictions.start(plugin.lostServers(), evicts, InstantSource.system()));
   }
 
   /**
    * Watches nothing but the daemon of {@code docker}, from which each thread gets its own client.
    */
-  static ServerWatch start(VolumePlugin plugin, Supplier<DockerEngine> docker) {
+  static ServerWatch start(VolumePlugin plugin, Supplier<DockerApi> docker) {
     return start(plugin, docker, null);
   }
 
   private static ServerWatch start(
-      VolumePlugin plugin, Supplier<DockerEngine> docker, @Nullable Evictions evictions) {
+      VolumePlugin plugin, Supplier<DockerApi> docker, @Nullable Evictions evictions) {
     // The agent copies these messages from the driver's standard output to its own.
     VolumeUsers users = new VolumeUsers(docker.get(), VolumeAgent::print);
     LocalTwins twins = new LocalTwins(docker.get(), plugin::creationOf, VolumeAgent::print);
@@ -79,7 +71,7 @@ public final class ServerWatch implements AutoCloseable {
             VolumeAgent::print);
     OomScores scores = new OomScores(docker.get());
     // A listing is costly with the containerd image store, so the tasks share one.
-    DockerEngine lister = docker.get();
+    DockerApi lister = docker.get();
     AtomicReference<List<ContainerSummary>> running = new AtomicReference<>(List.of());
     var volumes = VolumesGrpc.newBlockingStub(plugin.channel());
     WorkloadReporter workloads =
@@ -98,67 +90,43 @@ public final class ServerWatch implements AutoCloseable {
                     .build(),
             report -> services.withDeadlineAfter(CLUSTER_TIMEOUT).report(report),
             InstantSource.system());
-    return new ServerWatch(
-        evictions,
-        List.of(
-            repeat(
-                "container-check",
-                () -> {
-                  running.set(lister.runningContainers());
-                  users.check(requireNonNull(running.get()));
-                  return users.hasSuspects() ? SUSPECT_INTERVAL : CHECK_INTERVAL;
-                }),
-            repeat("twin-check", () -> twins.check() ? SUSPECT_INTERVAL : CHECK_INTERVAL),
-            repeat(
-                "option-check",
-                () -> {
-                  options.check(requireNonNull(running.get()));
-                  return CHECK_INTERVAL;
-                }),
-            repeat(
-                "oom-scores",
-                () -> {
-                  scores.lower(requireNonNull(running.get()));
-                  return CHECK_INTERVAL;
-                }),
-            repeat(
-                "workload-reporter",
-                () -> workloads.report() ? CHECK_INTERVAL : INTERVAL_AFTER_FAILURE),
-            repeat(
-                "survey-reporter",
-                () -> surveys.report() ? SurveyReporter.INTERVAL : INTERVAL_AFTER_FAILURE),
-            repeat("rollbacks", new Rollbacks(plugin.lostServers())::completeAll)));
+    ServerWatch watch = new ServerWatch(evictions);
+    watch.repeat(
+        "container-check",
+        () -> {
+          running.set(lister.containers(DockerApi.ALL));
+          users.check(requireNonNull(running.get()));
+          return users.hasSuspects() ? SUSPECT_INTERVAL : CHECK_INTERVAL;
+        });
+    watch.repeat("twin-check", () -> twins.check() ? SUSPECT_INTERVAL : CHECK_INTERVAL);
+    watch.repeat(
+        "option-check",
+        () -> {
+          options.check(requireNonNull(running.get()));
+          return CHECK_INTERVAL;
+        });
+    watch.repeat(
+        "oom-scores",
+        () -> {
+          scores.lower(requireNonNull(running.get()));
+          return CHECK_INTERVAL;
+        });
+    watch.repeat(
+        "workload-reporter", () -> workloads.report() ? CHECK_INTERVAL : INTERVAL_AFTER_FAILURE);
+    watch.repeat(
+        "survey-reporter",
+        () -> surveys.report() ? SurveyReporter.INTERVAL : INTERVAL_AFTER_FAILURE);
+    watch.repeat("rollbacks", new Rollbacks(plugin.lostServers())::completeAll);
+    return watch;
   }
 
-  private static Thread repeat(String task, Round round) {
-    return Thread.ofVirtual().name(task).start(() -> repeatUntilInterrupted(task, round));
-  }
-
-  /** A failure is logged unless it repeats the last one. */
-  private static void repeatUntilInterrupted(String task, Round round) {
-    String lastFailure = "";
-    try {
-      while (true) {
-        Duration pause = CHECK_INTERVAL;
-        try {
-          pause = round.run();
-          lastFailure = "";
-        } catch (IOException | RuntimeException e) {
-          if (!Thread.currentThread().isInterrupted() && !lastFailure.equals(e.toString())) {
-            LOG.warn(getMarker("ServerWatch.failed"), "{} will retry: {}", task, e.toString());
-          }
-          lastFailure = e.toString();
-        }
-        Thread.sleep(pause);
-      }
-    } catch (InterruptedException _) {
-      // The driver is stopping.
-    }
+  private void repeat(String name, Duty.PacedStep step) {
+    duties.repeat(name, CHECK_INTERVAL, step);
   }
 
   @Override
   public void close() {
-    threads.forEach(Thread::interrupt);
+    duties.closeAll();
     if (evictions != null) {
       evictions.close();
     }

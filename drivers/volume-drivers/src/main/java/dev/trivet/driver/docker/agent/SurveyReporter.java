@@ -3,17 +3,16 @@ package dev.trivet.driver.docker.agent;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.DriverRole;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.swarm.LocalImages;
 import dev.trivet.docker.swarm.ServerSurvey;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.services.ServerReport;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +33,7 @@ final class SurveyReporter {
   /** The cluster ignores a report after twenty minutes. */
   private static final Duration REPEAT = Duration.ofMinutes(5);
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Supplier<ServerReport> driverState;
   private final Consumer<ServerReport> cluster;
   private final InstantSource clock;
@@ -54,11 +53,11 @@ final class SurveyReporter {
    * @param cluster sends a report, or throws {@link StatusRuntimeException}
    */
   SurveyReporter(
-      DockerEngine engine,
+      DockerApi docker,
       Supplier<ServerReport> driverState,
       Consumer<ServerReport> cluster,
       InstantSource clock) {
-    this.engine = engine;
+    this.docker = docker;
     this.driverState = driverState;
     this.cluster = cluster;
     this.clock = clock;
@@ -69,13 +68,13 @@ final class SurveyReporter {
    * Sends a report if it has changed, or if the last one is getting old.
    *
    * @return false if the cluster did not accept it
-   * @throws UncheckedIOException if Docker did not respond
+   * @throws TrivetException if Docker did not respond
    */
   boolean report() {
     if (hasPassed(SURVEY_INTERVAL, surveyedAt)) {
       surveyedAt = clock.instant();
       survey = null;
-      ServerReport.Builder found = askDocker();
+      ServerReport.Builder found = ServerSurvey.of(docker, images);
       survey = found == null ? null : found.setAgentStartedMillis(started.toEpochMilli()).build();
     }
     if (survey == null) {
@@ -106,16 +105,6 @@ final class SurveyReporter {
             DriverRole.NAME);
       }
       return false;
-    }
-  }
-
-  private ServerReport.@Nullable Builder askDocker() {
-    try {
-      return engine
-          .read(docker -> Optional.ofNullable(ServerSurvey.of(docker, images)))
-          .orElse(null);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e.getMessage(), e);
     }
   }
 }

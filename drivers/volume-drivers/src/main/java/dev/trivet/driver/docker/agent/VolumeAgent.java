@@ -1,7 +1,9 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
+import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,25 +12,21 @@ import java.time.Duration;
  * Brings the driver and its keeper to this agent's version, and makes the driver known to the
  * swarm. When the agent itself ends, the driver goes on.
  *
- * <p>Usage: {@code VolumeAgent [--until-ready] ENDPOINTS}. The driver's image is the agent's own.
- * With the option, the JVM exits once nothing is left to do, and {@code deploy/image/agent} starts
- * it again when that changes. The stack file of 0.1.0 runs it without, so there it stays.
+ * <p>Usage: {@code VolumeAgent ENDPOINTS}. The driver's image is the agent's own. The JVM exits
+ * once nothing is left to do, and {@code deploy/image/agent} starts it again when that changes.
  */
 public final class VolumeAgent {
-  private static final String UNTIL_READY = "--until-ready";
-
   /** A stopped driver is noticed this soon, because its mounts' sessions are running out. */
   private static final Duration TICK = Duration.ofMillis(500);
 
   private static final int TICKS_PER_ROUND = 8;
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final String ownContainer;
   private final String endpoints;
   private final Access access;
   private final DriverSupervisor driver;
   private final KeeperPlugin keeper;
-  private final VolumeUsers users;
   private String lastMessage = "";
 
   /** Whether the last round found nothing to do. */
@@ -39,44 +37,50 @@ public final class VolumeAgent {
    * @param endpoints client addresses of the nodes, HOST:PORT, separated by commas
    */
   VolumeAgent(
-      DockerEngine engine,
+      DockerApi docker,
       String ownContainer,
       String endpoints,
       Access access,
       KeeperPlugin.Packer packer) {
-    this.engine = engine;
+    this.docker = docker;
     this.ownContainer = ownContainer;
     this.endpoints = endpoints;
     this.access = access;
-    this.driver = new DriverSupervisor(engine, this::log);
-    this.keeper = new KeeperPlugin(engine, packer, this::log);
-    this.users = new VolumeUsers(engine, this::log);
+    this.driver = new DriverSupervisor(docker, this::log);
+    this.keeper = new KeeperPlugin(docker, packer, this::log);
   }
 
   /**
-   * Runs until it is stopped, or with the option until the driver is ready.
+   * Runs until the driver and its keeper are ready.
    *
    * @param arguments the client addresses of the nodes
    * @throws IOException when a secret cannot be read
    * @throws InterruptedException never in practice: nothing interrupts the main thread
    */
   public static void main(String[] arguments) throws IOException, InterruptedException {
-    boolean exitsWhenReady = arguments.length > 0 && arguments[0].equals(UNTIL_READY);
-    if (arguments.length != (exitsWhenReady ? 2 : 1)) {
+    if (arguments.length != 1) {
       System.err.println("usage: VolumeAgent HOST:PORT,HOST:PORT,...");
       System.exit(2);
     }
     VolumeAgent agent =
         new VolumeAgent(
-            DockerEngine.local(),
+            localDocker(),
             // A container's host name is its id, unless it is given another.
             System.getenv().getOrDefault("HOSTNAME", ""),
-            arguments[arguments.length - 1],
+            arguments[0],
             Access.given(System.getenv(), Path.of("/")),
             KeeperFiles.ofImage());
-    while (!(agent.reconcile() && exitsWhenReady)) {
+    while (!agent.reconcile()) {
       agent.pause();
     }
+  }
+
+  /** The daemon whose socket the agent's and the driver's containers have. */
+  static DockerApi localDocker() {
+    // The longest request is the one that stops the driver.
+    Duration timeout = Duration.ofSeconds(DriverContainer.STOP_SECONDS + 30);
+    return DockerApi.ofOldestVersion(
+        Daemon.connectingEachTime(Path.of("/var/run/docker.sock"), timeout));
   }
 
   private void pause() throws InterruptedException {
@@ -87,7 +91,7 @@ public final class VolumeAgent {
           return;
         }
       }
-    } catch (IOException _) {
+    } catch (TrivetException _) {
       // The next round reports it.
     }
   }
@@ -108,16 +112,12 @@ public final class VolumeAgent {
         return false;
       }
       boolean isCurrent = state == DriverSupervisor.State.CURRENT;
-      if (!isCurrent) {
-        // The driver of an earlier release leaves this to its agent.
-        users.check(engine.runningContainers());
-      }
       boolean hasKeeper = keeper.install(() -> isCurrent && driver.responds());
       // deploy/image/agent repeats this message.
       log("the driver runs and is announced" + remark(state));
-      isSettled = isCurrent || (state == DriverSupervisor.State.OUTDATED && !users.hasSuspects());
+      isSettled = isCurrent || state == DriverSupervisor.State.OUTDATED;
       return isCurrent && hasKeeper;
-    } catch (IOException e) {
+    } catch (IOException | TrivetException e) {
       log("will try again: " + e.getMessage());
       return false;
     }
@@ -141,7 +141,7 @@ public final class VolumeAgent {
    * and leaves no name by which Docker would find it.
    */
   private String ownImage() throws IOException {
-    String image = engine.read(docker -> docker.container(ownContainer)).imageId();
+    String image = docker.container(ownContainer).imageId();
     if (image.isEmpty()) {
       throw new IOException("Docker names no image of container " + ownContainer);
     }
@@ -152,12 +152,12 @@ public final class VolumeAgent {
    * Swarm places a task only on servers that have announced its volume driver. Docker announces one
    * only after its first use, such as a listing of the volumes.
    */
-  private boolean isAnnounced() throws IOException {
-    if (knowsDriver(engine.read(DockerApi::info))) {
+  private boolean isAnnounced() {
+    if (knowsDriver(docker.info())) {
       return true;
     }
-    var _ = engine.read(docker -> docker.volumes(DockerApi.ALL));
-    return knowsDriver(engine.read(DockerApi::info));
+    var _ = docker.volumes(DockerApi.ALL);
+    return knowsDriver(docker.info());
   }
 
   static boolean knowsDriver(DockerInfo info) {

@@ -1,11 +1,12 @@
 package dev.trivet.driver.docker.agent;
 
 import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
 import dev.trivet.docker.model.DockerVolume;
 import dev.trivet.docker.model.MountPoint;
 import dev.trivet.driver.docker.VolumeStatus;
-import java.io.IOException;
+import dev.trivet.errors.TrivetException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.HashMap;
@@ -21,14 +22,14 @@ final class VolumeUsers {
   /** One run of a container. */
   private record Run(String id, Instant startedAt) {}
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Consumer<String> log;
 
   /** Of the last check. */
   private Set<Run> suspects = Set.of();
 
-  VolumeUsers(DockerEngine engine, Consumer<String> log) {
-    this.engine = engine;
+  VolumeUsers(DockerApi docker, Consumer<String> log) {
+    this.docker = docker;
     this.log = log;
   }
 
@@ -41,20 +42,20 @@ final class VolumeUsers {
   }
 
   /** A container is restarted when two checks in a row find it on a dead mount. */
-  void check(List<ContainerSummary> running) throws IOException {
+  void check(List<ContainerSummary> running) {
     Set<Run> previous = suspects;
     suspects = new HashSet<>();
     Map<String, DockerVolume> volumes = new HashMap<>();
     for (ContainerSummary listed : running) {
       DockerContainer container =
-          volumesOf(listed.mounts()).isEmpty() ? null : engine.findContainer(listed.id());
+          volumesOf(listed.mounts()).isEmpty() ? null : docker.findContainer(listed.id());
       if (container == null || !container.state().isSteady()) {
         continue;
       }
       Run run = new Run(container.id(), container.state().startedAt());
       for (String name : volumesOf(container.mounts())) {
         DockerVolume volume =
-            volumes.containsKey(name) ? volumes.get(name) : engine.findVolume(name);
+            volumes.containsKey(name) ? volumes.get(name) : docker.findVolume(name);
         if (volume == null) {
           continue;
         }
@@ -87,8 +88,8 @@ final class VolumeUsers {
         "restarting container %s: its mount of volume %s is dead"
             .formatted(container.name(), volume));
     try {
-      engine.restart(container);
-    } catch (IOException e) {
+      docker.restart(container);
+    } catch (TrivetException e) {
       log.accept("failed to restart container " + container.name() + ": " + e.getMessage());
     }
   }

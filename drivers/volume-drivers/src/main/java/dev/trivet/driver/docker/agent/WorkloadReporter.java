@@ -1,10 +1,10 @@
 package dev.trivet.driver.docker.agent;
 
 import dev.trivet.docker.model.ContainerSummary;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.proto.log.DescribeSession;
 import dev.trivet.proto.log.Workload;
 import io.grpc.StatusRuntimeException;
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ final class WorkloadReporter {
   private static final int MAX_PER_VOLUME = 16;
   private static final int MAX_NAME_CHARS = 128;
 
-  private final DockerEngine engine;
+  private final DockerApi docker;
   private final Supplier<Map<String, Long>> sessionIds;
   private final Consumer<DescribeSession> cluster;
 
@@ -38,19 +38,18 @@ final class WorkloadReporter {
    * @param cluster sends a description, or throws {@link StatusRuntimeException}
    */
   WorkloadReporter(
-      DockerEngine engine,
-      Supplier<Map<String, Long>> sessionIds,
-      Consumer<DescribeSession> cluster) {
-    this.engine = engine;
+      DockerApi docker, Supplier<Map<String, Long>> sessionIds, Consumer<DescribeSession> cluster) {
+    this.docker = docker;
     this.sessionIds = sessionIds;
     this.cluster = cluster;
   }
 
   /** Sends the descriptions that have changed. Returns false if the cluster did not accept one. */
-  boolean report() throws IOException {
+  boolean report() {
     Map<String, Long> sessions = sessionIds.get();
     reported.keySet().retainAll(sessions.values());
-    List<ContainerSummary> containers = sessions.isEmpty() ? List.of() : engine.runningContainers();
+    List<ContainerSummary> containers =
+        sessions.isEmpty() ? List.of() : docker.containers(DockerApi.ALL);
     boolean isAccepted = true;
     for (Map.Entry<String, Long> session : sessions.entrySet()) {
       DescribeSession wanted =

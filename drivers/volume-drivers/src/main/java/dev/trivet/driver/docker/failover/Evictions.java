@@ -2,6 +2,7 @@ package dev.trivet.driver.docker.failover;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.DutyRunner;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,7 +31,7 @@ public final class Evictions implements AutoCloseable {
   private final LostServers servers;
   private final ClusterContact cluster = new ClusterContact(System::nanoTime);
   private final EvictionSteps steps;
-  private final Loops loops = new Loops();
+  private final DutyRunner duties = DutyRunner.standalone();
 
   private volatile boolean canRemoveTasks;
   private volatile String problem = "";
@@ -51,11 +52,11 @@ public final class Evictions implements AutoCloseable {
   public static Evictions start(LostServers servers, boolean isOn, InstantSource clock) {
     Evictions evictions = new Evictions(servers, clock);
     servers.start();
-    evictions.loops.start("returned-servers", INTERVAL, evictions::releaseServers);
+    evictions.duties.repeat("returned-servers", INTERVAL, evictions::releaseServers);
     if (isOn) {
-      evictions.loops.start("failover-check", CHECK_INTERVAL, evictions::check);
-      evictions.loops.start("service-footprints", QUICK_INTERVAL, evictions::readFootprints);
-      evictions.loops.start("evictions", QUICK_INTERVAL, evictions::evictLost);
+      evictions.duties.repeat("failover-check", CHECK_INTERVAL, evictions::check);
+      evictions.duties.repeat("service-footprints", QUICK_INTERVAL, evictions::readFootprints);
+      evictions.duties.repeat("evictions", QUICK_INTERVAL, evictions::evictLost);
     }
     return evictions;
   }
@@ -138,6 +139,6 @@ public final class Evictions implements AutoCloseable {
 
   @Override
   public void close() {
-    loops.close();
+    duties.closeAll();
   }
 }

@@ -6,6 +6,7 @@ import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.swarm.EvictionLabels;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.services.Footprint;
 import dev.trivet.proto.services.FootprintsRequest;
@@ -65,7 +66,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   private final Duration limit;
   private final LongSupplier nanoTime;
   private final ProbeTracker silences = new ProbeTracker();
-  private final Loops loops = new Loops();
+  private final DutyRunner duties = DutyRunner.standalone();
   private final AtomicBoolean isStarted = new AtomicBoolean();
   private volatile Members members = Members.NONE;
   private volatile Reports reports = new Reports(List.of(), 0);
@@ -84,10 +85,10 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   /** Docker gets no request before the first call. Later ones do nothing. */
   public void start() {
     if (isStarted.compareAndSet(false, true)) {
-      loops.start("swarm-members", MANAGER_INTERVAL, this::readMembers);
-      loops.start("server-probes", ProbeTracker.PROBE_INTERVAL, this::probeAll);
-      loops.start("silence-reports", QUICK_INTERVAL, this::report);
-      loops.start("stale-connections", SLOW_INTERVAL, new StaleConnections(this)::abort);
+      duties.repeat("swarm-members", MANAGER_INTERVAL, this::readMembers);
+      duties.repeat("server-probes", ProbeTracker.PROBE_INTERVAL, this::probeAll);
+      duties.repeat("silence-reports", QUICK_INTERVAL, this::report);
+      duties.repeat("stale-connections", SLOW_INTERVAL, new StaleConnections(this)::abort);
     }
   }
 
@@ -274,6 +275,6 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
 
   @Override
   public void close() {
-    loops.close();
+    duties.closeAll();
   }
 }

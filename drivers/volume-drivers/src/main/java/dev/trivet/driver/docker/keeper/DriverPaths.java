@@ -2,6 +2,8 @@ package dev.trivet.driver.docker.keeper;
 
 import dev.trivet.common.PrivateDirectory;
 import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
 /**
@@ -17,6 +19,20 @@ public record DriverPaths(Path socket, Path mounts) {
   public DriverPaths {
     socket = socket.toAbsolutePath().normalize();
     mounts = mounts.toAbsolutePath().normalize();
+  }
+
+  /** The CSI driver has no plugin socket, but one for takeovers in its state directory. */
+  public static DriverPaths ofCsi(Path stateDirectory, Path mounts) {
+    return new DriverPaths(stateDirectory.resolve("control"), mounts);
+  }
+
+  /** Whether a process listens on a socket. */
+  public static boolean isServed(Path socket) {
+    try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+      return true;
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   /** No volume name begins with a dot, so this is never a mount point. */

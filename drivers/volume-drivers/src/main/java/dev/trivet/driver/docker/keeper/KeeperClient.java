@@ -2,6 +2,9 @@ package dev.trivet.driver.docker.keeper;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
+import dev.trivet.duties.Schedule;
 import dev.trivet.mount.kernel.Descriptor;
 import dev.trivet.mount.kernel.DescriptorSocket;
 import java.io.IOException;
@@ -24,8 +27,8 @@ public final class KeeperClient implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final Path path;
-  private final Thread checker =
-      Thread.ofPlatform().daemon().name("keeper-client").unstarted(this::checkUntilClosed);
+  private final Duty checker =
+      Duty.named("keeper-check", Schedule.timeCritical(CHECK_INTERVAL)).running(this::check);
 
   // Guarded by this object's monitor.
   private final Map<String, Descriptor> descriptors = new HashMap<>();
@@ -40,7 +43,7 @@ public final class KeeperClient implements AutoCloseable {
   public static KeeperClient start(DriverPaths paths) {
     KeeperClient client = new KeeperClient(paths.keeperSocket());
     client.inherit();
-    client.checker.start();
+    DutyRunner.standalone().start(client.checker);
     return client;
   }
 
@@ -155,22 +158,11 @@ public final class KeeperClient implements AutoCloseable {
     }
   }
 
-  private void checkUntilClosed() {
-    try {
-      while (true) {
-        Thread.sleep(CHECK_INTERVAL);
-        var _ = check();
-      }
-    } catch (InterruptedException _) {
-      // The client was closed.
-    }
-  }
-
   /** The keeper keeps its copies. */
   @Override
   public synchronized void close() {
     isClosed = true;
-    checker.interrupt();
+    checker.close();
     descriptors.values().forEach(Descriptor::close);
     descriptors.clear();
     if (socket != null) {

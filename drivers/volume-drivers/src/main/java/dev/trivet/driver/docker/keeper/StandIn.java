@@ -3,7 +3,6 @@ package dev.trivet.driver.docker.keeper;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.trivet.docker.http.UnixHttpClient;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,12 +26,12 @@ import java.util.stream.Collectors;
  *
  * <p>Before it starts any container, Docker asks the driver about each volume that it has seen, and
  * waits 15 s for each if nothing listens. Those calls are served from the driver's file of known
- * names. Calls that need the driver wait for it, and are then forwarded.
+ * names. Calls that need the driver wait for it, and are then forwarded. It uses no library for
+ * HTTP, because the keeper's plugin holds none.
  */
 final class StandIn {
   private static final Duration DRIVER_WAIT = Duration.ofSeconds(50);
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
-  private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_REQUEST_BYTES = 64 << 10;
   private static final int MAX_CONNECTIONS = 256;
   private static final String VALID_NAME = "[a-zA-Z0-9][a-zA-Z0-9_.-]*";
@@ -51,7 +50,7 @@ final class StandIn {
   }
 
   static void startUnlessServed(DriverPaths paths) throws IOException {
-    if (UnixHttpClient.isServed(paths.socket())) {
+    if (DriverPaths.isServed(paths.socket())) {
       return;
     }
     Files.deleteIfExists(paths.socket());
@@ -156,15 +155,27 @@ final class StandIn {
   private String forward(String path, String body) throws IOException, InterruptedException {
     long end = System.nanoTime() + DRIVER_WAIT.toNanos();
     while (System.nanoTime() - end < 0) {
-      if (hasYielded && UnixHttpClient.isServed(paths.socket())) {
-        return new UnixHttpClient(paths.socket(), FORWARD_TIMEOUT)
-            .send("POST", path, "application/json", body.getBytes(ISO_8859_1))
-            .body();
+      if (hasYielded && DriverPaths.isServed(paths.socket())) {
+        return callDriver(path, body);
       }
       Thread.sleep(RETRY_INTERVAL);
     }
     return "{\"Err\":\"the volume driver has not started within "
         + DRIVER_WAIT.toSeconds()
         + " s\"}";
+  }
+
+  /** The driver limits the time of each call, and closes the connection after its response. */
+  private String callDriver(String path, String body) throws IOException {
+    try (SocketChannel driver = SocketChannel.open(UnixDomainSocketAddress.of(paths.socket()))) {
+      String request =
+          "POST %s HTTP/1.1\r\nHost: driver\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+              .formatted(path, body.length(), body);
+      Channels.newOutputStream(driver).write(request.getBytes(ISO_8859_1));
+      InputStream response = new BufferedInputStream(Channels.newInputStream(driver));
+      return readHead(response).isEmpty()
+          ? "{\"Err\":\"the volume driver has ended without a response\"}"
+          : new String(response.readNBytes(MAX_REQUEST_BYTES), UTF_8);
+    }
   }
 }

@@ -4,6 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.Schedule;
 import dev.trivet.errors.TrivetException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -64,23 +66,20 @@ final class OutdatedHolders {
     this.heldVolumes = heldVolumes;
   }
 
-  /** Runs until the thread is interrupted. */
-  void run() {
-    try {
-      while (true) {
-        Thread.sleep(INTERVAL);
-        List<String> volumes = heldVolumes.get();
-        holders.keySet().retainAll(volumes);
-        for (String volume : volumes) {
-          try {
-            docker.runningWith(volume).forEach(running -> check(volume, running));
-          } catch (TrivetException e) {
-            LOG.debug("failed to ask Docker about volume {}: {}", volume, e.getMessage());
-          }
-        }
+  /** Not started yet. */
+  Duty duty() {
+    return Duty.named("outdated-holders", Schedule.timeCritical(INTERVAL)).running(this::checkAll);
+  }
+
+  private void checkAll() {
+    List<String> volumes = heldVolumes.get();
+    holders.keySet().retainAll(volumes);
+    for (String volume : volumes) {
+      try {
+        docker.runningWith(volume).forEach(running -> check(volume, running));
+      } catch (TrivetException e) {
+        LOG.debug("failed to ask Docker about volume {}: {}", volume, e.getMessage());
       }
-    } catch (InterruptedException _) {
-      // The driver was closed.
     }
   }
 

@@ -6,6 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.duties.Duty;
+import dev.trivet.duties.DutyRunner;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.mount.kernel.DeferredLinks;
@@ -52,7 +54,7 @@ public final class Spares implements AutoCloseable {
   private final LocalDocker docker;
   private final Catalog catalog;
   private final LocalMounts mounts;
-  private final Thread updater;
+  private final Duty updater;
   private final LostServers lostServers;
 
   /**
@@ -80,7 +82,7 @@ public final class Spares implements AutoCloseable {
     OutdatedHolders holders =
         new OutdatedHolders(
             docker, () -> catalog.withSpares().stream().filter(mounts::isInUse).toList());
-    this.updater = Thread.ofVirtual().name("outdated-holders").unstarted(holders::run);
+    this.updater = holders.duty();
     this.lostServers = lostServers;
   }
 
@@ -92,7 +94,7 @@ public final class Spares implements AutoCloseable {
       LocalMounts mounts,
       LostServers lostServers) {
     Spares spares = new Spares(mountsDirectory, dockerSocket, catalog, mounts, lostServers);
-    spares.updater.start();
+    DutyRunner.standalone().start(spares.updater);
     return spares;
   }
 
@@ -220,7 +222,7 @@ public final class Spares implements AutoCloseable {
   /** Fails the waiting tasks, which swarm then replaces. */
   @Override
   public void close() {
-    updater.interrupt();
+    updater.close();
     // Swarm must not hold these failures against a version that runs.
     for (Service service : servicesWithStuckUpdates()) {
       try {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.proto.services.ServerReport;
 import io.grpc.Status;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class SurveyReporterTest {
     engine.tells("/containers/json", "[]");
     reporter =
         new SurveyReporter(
-            new DockerEngine(socket, Duration.ofMinutes(1)),
+            DockerApi.ofOldestVersion(Daemon.connectingEachTime(socket, Duration.ofMinutes(1))),
             () -> ServerReport.newBuilder().addAllAwaitedVolumes(awaited).build(),
             this::accept,
             () -> now);

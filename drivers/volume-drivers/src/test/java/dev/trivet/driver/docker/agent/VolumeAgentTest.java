@@ -2,6 +2,8 @@ package dev.trivet.driver.docker.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.docker.http.Daemon;
+import dev.trivet.docker.model.DockerApi;
 import dev.trivet.proto.log.DescribeSession;
 import dev.trivet.proto.log.Workload;
 import io.grpc.Status;
@@ -48,7 +50,7 @@ final class VolumeAgentTest {
     engine.tells("/info", "{\"Plugins\":{\"Volume\":[\"local\",\"trivet\"]}}");
     agent =
         new VolumeAgent(
-            new DockerEngine(socket, Duration.ofMinutes(1)),
+            DockerApi.ofOldestVersion(Daemon.connectingEachTime(socket, Duration.ofMinutes(1))),
             "own",
             "n1:2379",
             Access.free(),
@@ -75,8 +77,7 @@ final class VolumeAgentTest {
   void aDriverThatCanHandOverKeepsServingWhileItsSuccessorStarts() {
     engine.tells(KEEPER, "{Enabled:true,Config:{Description:older}}");
     engine.tells("/containers/json", IN_USE);
-    engine.tells(
-        DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
+    engine.tells(DRIVER + "/json", "{State:{Running:true}}");
 
     agent.reconcile();
 
@@ -135,7 +136,8 @@ final class VolumeAgentTest {
 
     boolean isInstalled =
         new KeeperPlugin(
-                new DockerEngine(folder.resolve("docker.sock"), timeout),
+                DockerApi.ofOldestVersion(
+                    Daemon.connectingEachTime(folder.resolve("docker.sock"), timeout)),
                 config -> Files.writeString(folder.resolve("plugin.tar"), config),
                 log::add)
             .install(() -> true);
@@ -148,8 +150,7 @@ final class VolumeAgentTest {
   @Test
   void aSuccessorThatNeverTookOverIsReplacedAndTheServingDriverStays() {
     engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
-    engine.tells(
-        DRIVER + "/json", "{State:{Running:true},Config:{Labels:{dev.trivet.handover:1}}}");
+    engine.tells(DRIVER + "/json", "{State:{Running:true}}");
     engine.tells("/containers/json", IN_USE);
 
     agent.reconcile();
@@ -171,9 +172,9 @@ final class VolumeAgentTest {
     tellOfContainer(labels, "{}", status);
     VolumeUsers users = new VolumeUsers(docker(), _ -> {});
 
-    users.check(docker().runningContainers());
+    users.check(docker().containers(DockerApi.ALL));
     assertThat(changes()).isEmpty();
-    users.check(docker().runningContainers());
+    users.check(docker().containers(DockerApi.ALL));
 
     assertThat(String.join("", changes())).isEqualTo(action);
   }
@@ -192,8 +193,8 @@ final class VolumeAgentTest {
     engine.tells("/containers/h/wait", "{StatusCode:0}");
     OomScores scores = new OomScores(docker());
 
-    scores.lower(docker().runningContainers());
-    scores.lower(docker().runningContainers());
+    scores.lower(docker().containers(DockerApi.ALL));
+    scores.lower(docker().containers(DockerApi.ALL));
 
     assertThat(engine.asked())
         .filteredOn(request -> request.contains("/create"))
@@ -253,8 +254,9 @@ final class VolumeAgentTest {
     engine.tells("/volumes/v", "{Name:v,Status:" + status + "}");
   }
 
-  private DockerEngine docker() {
-    return new DockerEngine(folder.resolve("docker.sock"), Duration.ofMinutes(1));
+  private DockerApi docker() {
+    return DockerApi.ofOldestVersion(
+        Daemon.connectingEachTime(folder.resolve("docker.sock"), Duration.ofMinutes(1)));
   }
 
   private List<String> containerChanges() {

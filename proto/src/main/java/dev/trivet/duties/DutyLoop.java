@@ -55,6 +55,7 @@ final class DutyLoop {
       while (pause != null && duty.pause(pause, failures > 0, runner.clock()::nanos)) {
         pause = step();
       }
+      duty.end();
       runner.remove(this);
     } catch (RuntimeException | Error e) {
       health.crashed();
@@ -62,7 +63,7 @@ final class DutyLoop {
       runner.fail(e);
       log.error(
           getMarker("Duties.crashed"),
-          "duty {} met a fatal error, which ends the node: {}",
+          "duty {} met a fatal error, which ends the process: {}",
           duty.name(),
           e.toString());
     }

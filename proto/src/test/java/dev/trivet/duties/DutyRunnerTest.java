@@ -329,6 +329,23 @@ final class DutyRunnerTest {
   }
 
   @Test
+  void aClosedRunnerEndsItsDutiesOnTheirThreadsAndStepsNoLaterOne() {
+    CompletableFuture<String> endedOn = new CompletableFuture<>();
+    AtomicInteger steps = new AtomicInteger();
+    runner.start(
+        Duty.named("early", USUAL)
+            .endingWith(() -> endedOn.complete(Thread.currentThread().getName()))
+            .running(steps::incrementAndGet));
+
+    runner.closeAll();
+    Duty late = runner.repeat("late", SECOND, () -> SECOND.multipliedBy(steps.incrementAndGet()));
+
+    await().until(late::hasEnded);
+    assertThat(endedOn.join()).isEqualTo("early");
+    assertThat(steps).hasValue(0);
+  }
+
+  @Test
   void aFinishedDutyIsNoLongerListed() {
     Duty duty = runner.start(Duty.named("once", USUAL.startingAtOnce()).paced(() -> null));
 

@@ -1,4 +1,4 @@
-package dev.trivet.installer.compose;
+package dev.trivet.common;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,9 +7,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Another program of this machine, which runs until it exits or this is closed. */
 public final class Program implements AutoCloseable {
@@ -39,14 +41,35 @@ public final class Program implements AutoCloseable {
   /** Runs a program without input. One that is not installed counts as failed. */
   public static Result run(List<String> command, Path directory, Map<String, String> variables) {
     try (Program program = start(command, directory, variables)) {
-      program.input().close();
-      byte[] output = program.output().readNBytes(MAX_OUTPUT_BYTES + 1);
-      return output.length > MAX_OUTPUT_BYTES
-          ? new Result(false, "", "its output is above " + MAX_OUTPUT_BYTES + " bytes")
-          : new Result(program.awaitExit() == 0, new String(output, UTF_8), program.errors());
+      String output = new String(program.readOutput(), UTF_8);
+      return new Result(program.awaitExit() == 0, output, program.errors());
     } catch (IOException e) {
       return new Result(false, "", String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Runs a program without input, and returns its standard output.
+   *
+   * @throws IOException with its error message, unless it exits with 0
+   */
+  public static byte[] outputOf(List<String> command) throws IOException {
+    try (Program program = start(command, Path.of("/"), Map.of())) {
+      byte[] output = program.readOutput();
+      if (program.awaitExit() != 0) {
+        throw new IOException(String.join(" ", command) + " failed: " + program.errors());
+      }
+      return output;
+    }
+  }
+
+  private byte[] readOutput() throws IOException {
+    input().close();
+    byte[] output = output().readNBytes(MAX_OUTPUT_BYTES + 1);
+    if (output.length > MAX_OUTPUT_BYTES) {
+      throw new IOException("its output is above " + MAX_OUTPUT_BYTES + " bytes");
+    }
+    return output;
   }
 
   public OutputStream input() {
@@ -71,18 +94,28 @@ public final class Program implements AutoCloseable {
     return errors.join().strip();
   }
 
+  /** Empty if standard error has not ended within the limit. */
+  public String errorsWithin(Duration limit) {
+    return errors
+        .copy()
+        .completeOnTimeout("", limit.toNanos(), TimeUnit.NANOSECONDS)
+        .join()
+        .strip();
+  }
+
   private void collectErrors() {
     try (InputStream stream = process.getErrorStream()) {
       String beginning = new String(stream.readNBytes(MAX_ERROR_BYTES), UTF_8);
       stream.transferTo(OutputStream.nullOutputStream());
       errors.complete(beginning);
-    } catch (IOException _) {
+    } catch (IOException unused) {
       errors.complete("");
     }
   }
 
   @Override
   public void close() {
-    process.destroy();
+    // Process.destroy() would also flush the input, and so wait for a blocked writer.
+    process.toHandle().destroy();
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.duties;
 
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.proto.api.DutyStatus;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
@@ -13,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs and supervises the duties of one node, each on its own thread. Whoever starts a duty also
- * closes it, before the parts that it uses.
+ * Runs and supervises the duties of a node or of a part of a driver, each on its own thread.
+ * Whoever starts a duty also closes it, before the parts that it uses.
  *
  * <p>Thread-safe. No method waits for a step.
  */
@@ -29,6 +30,7 @@ public final class DutyRunner {
   private final List<DutyLoop> loops = new CopyOnWriteArrayList<>();
 
   private volatile BooleanSupplier isUnavailabilityExcused = () -> false;
+  private volatile boolean isClosed;
 
   /**
    * Creates a runner on the system's clocks.
@@ -36,7 +38,7 @@ public final class DutyRunner {
    * @param onFatal gets a duty's {@link Error} on that duty's thread, and must end the node
    */
   public DutyRunner(Consumer<Throwable> onFatal) {
-    this(System::nanoTime, InstantSource.system(), onFatal, _ -> {});
+    this(System::nanoTime, InstantSource.system(), onFatal, duty -> {});
   }
 
   /**
@@ -71,8 +73,24 @@ public final class DutyRunner {
 
   /** Starts a duty, which must not have been started before, and returns it. */
   public Duty start(Duty duty) {
-    duty.startThread(add(duty, LOG)::run);
+    DutyLoop loop = add(duty, LOG);
+    if (isClosed) {
+      duty.stop();
+    }
+    duty.startThread(loop::run);
     return duty;
+  }
+
+  /** Starts a duty at once, whose pause after a failure never grows. */
+  public Duty repeat(String name, Duration afterFailure, Duty.PacedStep step) {
+    return start(
+        Duty.named(name, Schedule.timeCritical(afterFailure).startingAtOnce()).paced(step));
+  }
+
+  /** Closes all duties without waiting for them. One that is started later makes no step. */
+  public void closeAll() {
+    isClosed = true;
+    duties().forEach(Duty::close);
   }
 
   /**

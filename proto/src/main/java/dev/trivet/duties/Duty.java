@@ -33,6 +33,7 @@ public final class Duty implements AutoCloseable {
   private final DutyEvents events;
   private final Progress progress;
   private final PacedStep step;
+  private final Runnable end;
   private final AtomicReference<@Nullable Thread> thread = new AtomicReference<>();
   private volatile boolean isWoken;
   private volatile boolean isStopped;
@@ -43,12 +44,13 @@ public final class Duty implements AutoCloseable {
     this.events = builder.events;
     this.progress = builder.progress;
     this.step = step;
+    this.end = builder.end;
   }
 
   /**
    * Begins the description of a duty.
    *
-   * @param name unique in its node. Anyone can read it, so it holds no text from users
+   * @param name unique in its runner. Anyone can read it, so it holds no text from users
    */
   public static Builder named(String name, Schedule schedule) {
     return new Builder(name, schedule);
@@ -60,6 +62,7 @@ public final class Duty implements AutoCloseable {
     private final Schedule schedule;
     private DutyEvents events = DutyEvents.DEFAULT;
     private Progress progress = new Progress();
+    private Runnable end = () -> {};
 
     private Builder(String name, Schedule schedule) {
       this.name = name;
@@ -74,6 +77,12 @@ public final class Duty implements AutoCloseable {
     /** For a duty whose step can take longer than its limit. */
     public Builder showing(Progress noted) {
       progress = noted;
+      return this;
+    }
+
+    /** For what is confined to the duty's thread, and must be closed after its last step. */
+    public Builder endingWith(Runnable last) {
+      end = last;
       return this;
     }
 
@@ -130,7 +139,7 @@ public final class Duty implements AutoCloseable {
     Thread running = thread.get();
     try {
       return running == null || running.join(limit);
-    } catch (InterruptedException _) {
+    } catch (InterruptedException unused) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -150,6 +159,10 @@ public final class Duty implements AutoCloseable {
     return progress;
   }
 
+  void end() {
+    end.run();
+  }
+
   boolean isStopped() {
     return isStopped;
   }
@@ -165,7 +178,7 @@ public final class Duty implements AutoCloseable {
     long end = nanos.getAsLong() + pause.toNanos();
     for (long left = pause.toNanos(); left > 0; left = end - nanos.getAsLong()) {
       // A flag that a step has left set would turn the pause into a busy loop.
-      var _ = Thread.interrupted();
+      boolean unused = Thread.interrupted();
       if (isStopped || (isWoken && !isBackoff)) {
         break;
       }
