@@ -2,13 +2,13 @@
 #   TRIVET_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 docker stack deploy -c deploy/driver-stack.yml trivet-driver
 # A swarm service cannot open /dev/fuse, so this agent has each Docker daemon run a plain container that can ("trivet-volume-driver").
 # The Docker socket gives root access to the server: if you use a registry, pin the image by digest. Do not publish ports here.
-# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
+# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION.
 # The agent passes the lines marked "secure", TLS and a user, on to the driver. 'trivet swarm install --insecure' leaves them out.
 version: "3.8"
 
 services:
   agent:
-    image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+    image: ${TRIVET_STACK_IMAGE:?}
     logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     command: [volume-agent, "${TRIVET_ENDPOINTS:?}"]
     environment:  # secure

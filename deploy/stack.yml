@@ -5,13 +5,13 @@
 # with three replicas, because each node has its own name and disk.
 # Ports are published in host mode, bypassing the routing mesh, so containers, servers and mounts all use the same addresses.
 # Swarm configs and secrets are immutable: a new one needs a new name, and all services that use it restart at once.
-# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
+# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION.
 # TRIVET_STACK_DATA_1 to _3 name directories on data disks instead of the volumes: docs/how-to/deploy-swarm.md
 # The lines marked "secure" give the nodes TLS and root's password. 'trivet swarm install --insecure' leaves them out.
 version: "3.8"
 
 x-node: &node
-  image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+  image: ${TRIVET_STACK_IMAGE:?}
   logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
   ports:
     - {target: 2379, published: 2379, mode: host}  # clients
@@ -25,7 +25,7 @@ x-node: &node
     - {source: authority, target: ca.pem, mode: 0400}  # secure
     - {source: certificate, target: node.pem, mode: 0400}  # secure
     - {source: key, target: node.key, mode: 0400}  # secure
-    # The image passes this file as --root-password-file. Older images ignore it, but would reject an unknown variable.
+    # The image passes this file as --root-password-file. The image of 0.6.0 ignores it, but would reject an unknown variable.
     - {source: root-password, target: trivet-root-password, mode: 0400}  # secure: root
   healthcheck:
     # A healthy node closes the connection when the client does, with or without TLS. A hung node lets the check time out.
@@ -63,7 +63,7 @@ x-environment: &environment
   # TRIVET_STACK_INSECURE: "true"
   # Set here because node.options, being a config, cannot change. Remove it to deploy an image that has no S3.
   TRIVET_SERVE_S3: "0.0.0.0:9000"
-  # How long key history is kept, such as 24h; by default for ever. Older images ignore this name, but would reject an unknown option.
+  # How long key history is kept, such as 24h; by default for ever.
   TRIVET_STACK_KEY_HISTORY: "${TRIVET_STACK_KEY_HISTORY:-0}"
   TRIVET_INITIAL: "n1=${TRIVET_STACK_HOST_1:?}:2380/${TRIVET_STACK_HOST_1:?}:2381/${TRIVET_STACK_HOST_1:?}:2379,n2=${TRIVET_STACK_HOST_2:?}:2380/${TRIVET_STACK_HOST_2:?}:2381/${TRIVET_STACK_HOST_2:?}:2379,n3=${TRIVET_STACK_HOST_3:?}:2380/${TRIVET_STACK_HOST_3:?}:2381/${TRIVET_STACK_HOST_3:?}:2379"
 

@@ -50,34 +50,42 @@ test_upgrade_preempts() {
   require_no_preemption
 }
 
-test_released_chart() { upgrade_released_chart d611d8b1 0.3.0; }
-test_released_chart_040() { upgrade_released_chart 0dea66f9 0.4.0; }
-test_released_chart_050() { upgrade_released_chart 1d047b93 0.5.0; }
-test_released_chart_060() { upgrade_released_chart 2d0479d5 0.6.0; }
-upgrade_released_chart() { # upgrade_released_chart COMMIT VERSION
-  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-$1-$2.tar}
+# From 0.6.0, back to it, and forward again, while the database has its files open.
+test_released_chart() {
+  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-2d0479d5-0.6.0.tar} before
   if kubectl get namespace/trivet &>/dev/null; then replace_lab; fi
-  mkdir "released-$2"
-  git -C "$home" archive "$1:deploy/helm" | tar -C "released-$2" -x
+  mkdir released
+  git -C "$home" archive 2d0479d5:deploy/helm | tar -C released -x
   if [[ -n ${RELEASED_ARCHIVE:-} || -s $archive ]]; then
-    released=trivet:$2
+    released=trivet:0.6.0
     for n in 1 2 3; do lab load "$n" "$archive"; done
   fi
-  say "the chart of $2 runs $released"
-  helm install trivet "./released-$2" -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
-  if [[ $2 == 0.3.0 ]]; then
-    # That chart lacks the class that today's example names. The upgrade creates the real one.
-    kubectl create -f - <<<'{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "trivet-delegated"}, "provisioner": "csi.trivet.dev"}'
-    start_web
-    kubectl delete storageclass/trivet-delegated
-  else
-    start_web
-  fi
+  say "the chart of 0.6.0 runs $released"
+  helm install trivet ./released -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
+  start_web
   connect_database
+  require_older_release_rejected "$released"
   fill_memory
+  before=$(containers)
+  start_commits
+  set_values --set "image=$NEW_IMAGE" --wait --timeout 10m
+  within 180 "only new nodes, drivers and keepers run" are_upgraded
+  helm rollback trivet -n trivet --wait --timeout 10m
+  NEW_IMAGE=$released within 180 "only those of 0.6.0 run" are_upgraded
+  require_no_failed_commit
+  [[ $(containers) == "$before" ]] || fail "the way back restarted an application"
   test_upgrade
   require_no_preemption
   within 90 "an existing volume records its claim" prints default/site trivet volume ls
+}
+
+# With OnDelete, no pod gets the image that the template names.
+require_older_release_rejected() { # require_older_release_rejected RUNNING_IMAGE
+  kubectl -n trivet patch statefulset/trivet -p '{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}'
+  kubectl -n trivet set image statefulset/trivet '*=trivet:0.5.0'
+  is_rejected 'a rolling upgrade starts from 0.6.0' set_values --set "image=$NEW_IMAGE"
+  kubectl -n trivet set image statefulset/trivet "*=$1"
+  kubectl -n trivet patch statefulset/trivet -p '{"spec":{"updateStrategy":{"type":"RollingUpdate"}}}'
 }
 
 # The chart rejects another user. If that is overridden, the new driver leaves the mounts to the old one.

@@ -184,32 +184,6 @@ store_certificates() { # as an operator with a CA of their own does
   secret trivet-key-1 <"$work/node.key"
 }
 
-set_up_auth() { POST_TIMEOUT=30 post 1 "auth/$1" "$2" >/dev/null || fail "auth/$1 failed"; }
-
-# deploy_by_hand DIRECTORY IMAGE: deploys the stack files of 0.1.0 in DIRECTORY with TLS and users, without the installer.
-deploy_by_hand() {
-  local files=$1 i
-  timeout 300 "$here/swarm-lab" share-image "$2" >/dev/null
-  TRIVET_STACK_IMAGE=$(service_image "$2" 1 2 3)
-  export TRIVET_STACK_IMAGE TRIVET_STACK_HOST_1=$LAB_NET.1 TRIVET_STACK_HOST_2=$LAB_NET.2 TRIVET_STACK_HOST_3=$LAB_NET.3
-  export TRIVET_CACERT=$work/ca.pem TRIVET_USER=root TRIVET_PASSWORD=root-password
-  for i in 1 2 3; do on 1 node update --label-add "trivet=$i" "n$i" >/dev/null; done
-  store_certificates
-  head -c 32 /dev/urandom | base64 | secret trivet-secret-1
-  printf volumes-password | secret trivet-volumes-1
-  on 1 stack deploy --resolve-image never -c "$files/stack.yml" -c "$files/stack-tls.yml" trivet
-  within 240 "the cluster is healthy" is_healthy
-  token=
-  set_up_auth user/add '{"name":"root","password":"root-password"}'
-  set_up_auth user/add '{"name":"volumes","password":"volumes-password"}'
-  set_up_auth user/grant '{"user":"root","role":"root"}'
-  set_up_auth enable '{}'
-  within 90 "root logs in" log_in 1
-  on 1 stack deploy --resolve-image never -c "$files/driver-stack.yml" -c "$files/driver-access.yml" trivet-driver
-  within 90 "Docker finds all nodes healthy" all_nodes_run
-  within 240 "the driver is announced on all servers" driver_is_announced 1 2 3
-}
-
 # Exports TRIVET_CACERT, TRIVET_USER and TRIVET_PASSWORD from the files that the installer wrote.
 use_installed_login() {
   TRIVET_PASSWORD=$(<"$XDG_CONFIG_HOME/trivet/password")

@@ -6,9 +6,7 @@ declare -A client_servers=()
 
 # Docker asks upstream for the name of a service without a container. With no resolver there, each lookup would wait for seconds.
 deny_all_names() {
-  # shellcheck disable=SC2016
-  perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new(LocalAddr => "$ARGV[0]:53", Proto => "udp") or die $!;
-    while ($s->recv($query, 512)) { substr($query, 2, 2) = "\x81\x83"; $s->send($query) }' "$LAB_NET.254" &
+  "$here/deny-names" "$LAB_NET.254" &
 }
 stop_jobs() { jobs -p | xargs -r kill; ! mountpoint -q "$vm_root" || umount "$vm_root"; vm_is_off || cut_vm_power; }
 

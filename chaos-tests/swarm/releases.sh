@@ -65,7 +65,7 @@ build_release() {
   cp "$home"/deploy/target/image/base-*.tar "$released/deploy/target/image" 2>/dev/null || true
   if [[ ! -d $libraries ]]; then
     say "compiling the release"
-    # Neither its tests nor its static checks are needed, and 0.1.0 has no profile that leaves them out.
+    # Neither its tests nor its static checks are needed.
     rm -rf "$released"/{,client/,drivers/,tools/}*/src/test
     sed -i '/<arg>-Xplugin:ErrorProne/d' "$released/pom.xml"
     JAVA_HOME=$("$home/trivet" java-home) env -C "$released" mvn -B -q -Punchecked -DskipTests -Dspotless.check.skip -pl deploy -am package
@@ -77,14 +77,13 @@ build_release() {
 
 runs_new_image() { [[ $(on 1 service inspect -f '{{index .Spec.Labels "com.docker.stack.image"}}' trivet_node-{1,2,3} trivet-driver_agent | sort -u) == "$image" ]]; }
 has_new_database() { [[ $(container_of 1 postgres_db) != *"$1"* ]] && sql 'select 1'; } # has_new_database FORMER_CONTAINER
-upgrade_as_printed() { # upgrade_as_printed [OPTION...]: while the database commits
+upgrade_as_printed() { # while the database commits
   local level database
-  printed how-to/upgrade.md 'On a swarm' 1 | sed "\$s|\$| $*|" | shell_on 1 || fail "the manual's upgrade failed"
+  printed how-to/upgrade.md 'On a swarm' 1 | shell_on 1 || fail "the manual's upgrade failed"
   require_no_failed_commit
   runs_new_image || fail "a service still has the old image"
   level=$(sed -n "s/^| ${image#*:} | [^|]* | \([0-9]*\) |.*/\1/p" "$home/docs/how-to/upgrade.md")
-  [[ $(on 1 info -f '{{.Swarm.Cluster.Spec.Dispatcher.HeartbeatPeriod}}') == 10s ]] || fail "the upgrade did not raise the heartbeat"
-  wrapped swarm status -o json "$@" >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
+  wrapped swarm status -o json >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
   grep -q "\"feature_level\":$level\b" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
   database=$(container_of 1 postgres_db)
   on 1 service update --detach --no-resolve-image --force --constraint-add node.hostname==n1 postgres_db >/dev/null
@@ -93,42 +92,12 @@ upgrade_as_printed() { # upgrade_as_printed [OPTION...]: while the database comm
   on 1 service update --detach --no-resolve-image --constraint-rm node.hostname==n1 postgres_db >/dev/null # This does not restart it.
 }
 
-test_upgrade() {
-  local login=(--user root --password-file "$client/release-password")
-  load_release 542c8b9e trivet:0.1
-  lab up >/dev/null
-  deploy_by_hand "$released/deploy" trivet:0.1
-  mkdir -p "$client"
-  echo "$TRIVET_PASSWORD" >"$client/release-password"
-  ensure_postgres
-  start_commits
-  succeeds status "${login[@]}"
-  refuses 'name a user with the root role' upgrade
-
-  # An image whose node cannot start stops the upgrade at the first node.
-  printf 'FROM %s\nENTRYPOINT ["/bin/busybox", "false"]\n' "$(image_id trivet:0.1)" | DOCKER_BUILDKIT=0 on 1 build -q -t trivet:broken - >/dev/null
-  tasks trivet_node-{1,2,3} >"$work/tasks"
-  if in_image swarm upgrade --image trivet:broken "${login[@]}"; then fail "the upgrade to a broken image succeeded"; fi
-  [[ $(tasks trivet_node-{1,2,3} | comm -12 "$work/tasks" - | wc -l) == 2 ]] || fail "the upgrade did not stop at the first node"
-  upgrade_as_printed "${login[@]}"
+install_release() { # install_release COMMIT IMAGE
+  load_release "$@"
+  watch_public_side
+  shell_on 1 <<<"install $released/deploy/host/trivet /usr/local/bin; trivet swarm install --firewall ${addresses[*]}"
 }
 
-test_upgrade_020() {
-  load_release 7730cef0 trivet:0.1
-  image=trivet:0.1 succeeds install "${addresses[@]}"
-  ensure_postgres
-  start_commits
-  upgrade_as_printed
-  all_tasks >"$work/tasks"
-  wrapped swarm install || fail "the installation that the page asks for after the upgrade failed"
-  all_tasks | diff "$work/tasks" - || fail "that installation restarted a service"
-  wrapped put written afterwards || fail "the client configuration does not work"
-}
-
-test_upgrade_030() { upgrade_behind_firewall d611d8b1 trivet:0.3.0; }
-test_upgrade_040() { upgrade_behind_firewall 0dea66f9 trivet:0.4.0; }
-test_upgrade_050() { upgrade_behind_firewall 1d047b93 trivet:0.5.0; }
-test_upgrade_060() { upgrade_behind_firewall 2d0479d5 trivet:0.6.0 refuses_second_writer; }
 refuses_second_writer() {
   local mount=src=twice,dst=/data,volume-driver=trivet
   on 1 service create --quiet --no-resolve-image --name twice --replicas 2 --constraint node.hostname==n1 --endpoint-mode dnsrr \
@@ -136,12 +105,32 @@ refuses_second_writer() {
   refuses 'twice has 2 replicas on twice' upgrade --image "$image"
   on 1 service rm twice >/dev/null
 }
-upgrade_behind_firewall() { # upgrade_behind_firewall COMMIT IMAGE [CHECK_BEFORE]
-  load_release "$1" "$2"
-  watch_public_side
-  shell_on 1 <<<"install $released/deploy/host/trivet /usr/local/bin; trivet swarm install --firewall ${addresses[*]}"
-  ${3:-}
+
+stops_at_broken_image() {
+  printf 'FROM %s\nENTRYPOINT ["/bin/busybox", "false"]\n' "$(image_id trivet:0.6.0)" | DOCKER_BUILDKIT=0 on 1 build -q -t trivet:broken - >/dev/null
+  tasks trivet_node-{1,2,3} >"$work/tasks"
+  if in_image swarm upgrade --image trivet:broken; then fail "the upgrade to a broken image succeeded"; fi
+  [[ $(tasks trivet_node-{1,2,3} | comm -12 "$work/tasks" - | wc -l) == 2 ]] || fail "the upgrade did not stop at the first node"
+}
+
+test_upgrade() {
+  install_release 2d0479d5 trivet:0.6.0
+  refuses_second_writer
   ensure_postgres
+  start_commits
+  stops_at_broken_image
+  upgrade_as_printed
+  require_only_ssh 1 2 3
+}
+
+test_upgrade_050() {
+  install_release 1d047b93 trivet:0.5.0
+  ensure_postgres
+  refuses 'a rolling upgrade starts from 0.6.0' upgrade --image "$image"
+  build_release 2d0479d5 trivet:0.6.0
+  shell_on 1 <<<'TRIVET_IMAGE=trivet:0.6.0 trivet swarm upgrade --no-finalize --image trivet:0.6.0' || fail "the upgrade to 0.6.0 failed"
+  refuses 'the upgrade to 0.6.0 was not finalized' upgrade --image "$image"
+  wrapped cluster finalize-upgrade
   start_commits
   upgrade_as_printed
   require_only_ssh 1 2 3

@@ -7,12 +7,12 @@
 #   export TRIVET_REPO=s3://backups/production TRIVET_REPO_ENDPOINT=https://s3.example.com
 #   docker stack deploy -c deploy/examples/backup.yml trivet-backup
 # For a cluster without TLS, remove TRIVET_CACERT and the secret "authority".
-# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION. The default is the tag of the first releases.
+# Set TRIVET_STACK_IMAGE to your image, such as trivet:VERSION.
 version: "3.8"
 
 services:
   backup:
-    image: ${TRIVET_STACK_IMAGE:-trivet:0.1}
+    image: ${TRIVET_STACK_IMAGE:?}
     logging: {driver: json-file, options: {max-size: 10m, max-file: "3"}}
     command: [backup, create, --every, 6h, --keep-last, "4", --keep-daily, "7", --keep-weekly, "4"]
     environment:

@@ -25,7 +25,7 @@ containers:
     # The request includes the driver's memory, because the keeper never runs twice.
     resources:
       requests: {cpu: 10m, memory: {{ $memory }}}
-      {{- /* The limit must cover the request. 64Mi, as installed by version 0.3.0, would be too tight. */}}
+      {{- /* The limit must cover the request. 64Mi, which a release that began with 0.3.0 still requests, would be too tight. */}}
       limits: {memory: {{ eq $memory (quote "64Mi") | ternary "96Mi" $memory }}}
     volumeMounts: [{name: state, mountPath: {{ $state }}}]
 volumes:

@@ -44,6 +44,18 @@
   {{- end }}
 {{- end }}
 
+{{- /* Only an image's tag tells the running version. */}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if dig "spec" "replicas" 1 $running }}
+  {{- range list $running (lookup "apps/v1" "DaemonSet" .Release.Namespace (print .Release.Name "-driver")) }}
+    {{- range dig "spec" "template" "spec" "containers" list . }}
+      {{- if regexMatch ":0[.][1-5]([.][0-9]+)?(@|$)" .image }}
+        {{- fail (printf "a rolling upgrade starts from 0.6.0, but the release runs %s: first upgrade to the chart and the image of 0.6.0, and run 'trivet cluster finalize-upgrade'" .image) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- with lookup "apps/v1" "DaemonSet" .Release.Namespace (print .Release.Name "-driver") }}
   {{- range (first .spec.template.spec.containers).env }}
     {{- if and (eq .name "TRIVET_USER") (ne .value $.Values.auth.driverUser) (not $.Values.auth.changeDriverUser) }}

@@ -105,7 +105,7 @@ final class EnvironmentOptions {
       names = "--image",
       paramLabel = "NAME",
       description = "The local image for the environment containers (${DEFAULT-VALUE}).")
-  private String image = "trivet:0.1";
+  private String image = "trivet:chaos";
 
   @Option(
       names = "--programs",

@@ -29,6 +29,9 @@ final class InstallerStepsIT {
   private static final Server SECOND = new Server("10.71.0.2", null);
   private static final Path ROOT = Path.of("..").toAbsolutePath();
 
+  /** The default of the wrapper. */
+  private static final String IMAGE = "trivet:0.7.0";
+
   @TempDir private Path directory;
   private final List<String> printed = new ArrayList<>();
 
@@ -85,7 +88,7 @@ final class InstallerStepsIT {
       Image deployed = image(session);
       var _ = check(session);
 
-      shell("docker build -q --build-arg VERSION=2 -t trivet:0.1 image; docker image prune -f");
+      shell("docker build -q --build-arg VERSION=2 -t $IMAGE image; docker image prune -f");
 
       assertThat(image(session)).isNotEqualTo(deployed);
       assertThat(
@@ -214,9 +217,9 @@ final class InstallerStepsIT {
     echo 'echo new "$1"' >image/trivet/entrypoint
     docker build -q -t trivet:0.2 image >&2
     docker create -l com.docker.swarm.service.name=trivet-driver_agent trivet:0.2 >&2
-    docker create trivet:0.1 >&2
+    docker create $IMAGE >&2
     trivet deployed
-    TRIVET_IMAGE=trivet:0.1 trivet named
+    TRIVET_IMAGE=$IMAGE trivet named
     TRIVET_IMAGE=absent trivet named || echo rejected
     "$LAB" kill-node 1
     trivet down
@@ -279,7 +282,7 @@ final class InstallerStepsIT {
   }
 
   private static Image image(SwarmSession session) {
-    return Image.resolve(session.manager(), "trivet:0.1");
+    return Image.resolve(session.manager(), IMAGE);
   }
 
   private Preflight check(SwarmSession session) {
@@ -311,7 +314,7 @@ final class InstallerStepsIT {
     cp -r "${LAB%/*}/../../deploy/host" image/trivet/deploy
     touch image/trivet/class-path
     echo 'echo "$A" "$1"' >image/trivet/entrypoint
-    docker build -q -t trivet:0.1 image
+    docker build -q -t $IMAGE image
     """);
     SwarmSession session =
         new SwarmSession(
@@ -351,6 +354,8 @@ final class InstallerStepsIT {
                 "10.71.0",
                 "LAB_NODES",
                 "1",
+                "IMAGE",
+                IMAGE,
                 "DOCKER_HOST",
                 dockerHost()));
     builder.environment().putIfAbsent("DOCKER_BUILDKIT", "0");

@@ -12,15 +12,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files that must spell out the version agree with the root pom. */
 final class VersionLiteralsTest {
   private static final Path ROOT = Path.of("../..");
   private static final String IMAGE_TAG = "trivet:(\\d+(?:\\.\\d+)+(?:-\\w+)?)";
 
-  /** The tag of the first two releases, which remains a default. */
-  private static final String LEGACY_TAG = "0.1";
+  /** An older installation is upgraded through it. */
+  private static final String PREVIOUS_RELEASE = "0.6.0";
 
   @ParameterizedTest
   @CsvSource({
@@ -29,6 +28,7 @@ final class VersionLiteralsTest {
     "client/bom/pom.xml,^  <version>(.*)</version>",
     "client/testcontainers/src/main/java/dev/trivet/testcontainers/internal/Startup.java,"
         + IMAGE_TAG,
+    "integration-tests/src/test/java/dev/trivet/installer/deployment/InstallerStepsIT.java,IMAGE = \"trivet:(.*)\"",
     "deploy/helm/values.yaml," + IMAGE_TAG,
     "client/examples/spring-boot/pom.xml,<trivet.version>(.*)</trivet.version>",
     "deploy/helm/Chart.yaml,^version: (.*)",
@@ -54,15 +54,8 @@ final class VersionLiteralsTest {
 
     assertThat(files)
         .isNotEmpty()
-        .allSatisfy(file -> assertThat(find(file, IMAGE_TAG)).isSubsetOf(version(), LEGACY_TAG));
-  }
-
-  /** A stack file cannot fall back to a second tag, so a new default would break deployments. */
-  @ParameterizedTest
-  @ValueSource(strings = {"stack.yml", "driver-stack.yml", "examples/backup.yml"})
-  void aStackFileKeepsItsReleasedDefault(String file) throws IOException {
-    assertThat(find(ROOT.resolve("deploy").resolve(file), ":-" + IMAGE_TAG))
-        .containsOnly(LEGACY_TAG);
+        .allSatisfy(
+            file -> assertThat(find(file, IMAGE_TAG)).isSubsetOf(version(), PREVIOUS_RELEASE));
   }
 
   private static String version() throws IOException {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 final class SwarmUpgradeCommand implements Callable<Integer> {
   static final String IMAGE =
       "An image on the manager, or in a registry if the name has a slash (default: the image that"
-          + " this command runs in, or trivet:0.7.0, or else trivet:0.1).";
+          + " this command runs in, or trivet:0.7.0).";
 
   @Option(names = "--image", paramLabel = "IMAGE", description = IMAGE)
   private String image = "";

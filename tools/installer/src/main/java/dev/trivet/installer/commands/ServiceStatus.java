@@ -25,7 +25,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Has the cluster check the swarm's services, as the manager describes them at this moment. */
 public final class ServiceStatus {
@@ -33,23 +32,19 @@ public final class ServiceStatus {
 
   private ServiceStatus() {}
 
-  /**
-   * Empty if the responding node runs a version before 0.5. One before 0.7 cannot say what is
-   * slower.
-   */
-  public static Optional<ServicesCheck> check(Daemon manager, TrivetClient client) {
+  public static ServicesCheck check(Daemon manager, TrivetClient client) {
     Swarm swarm = SwarmSurvey.of(new DockerApi(manager));
     var cluster = ServicesGrpc.newBlockingStub(client.channel()).withDeadlineAfter(TIMEOUT);
     ServicesCheck check = null;
     try {
       check = cluster.check(CheckRequest.newBuilder().setSwarm(swarm).build());
       Footprints footprints = cluster.listFootprints(FootprintsRequest.getDefaultInstance());
-      return Optional.of(
-          withEvictions(
-              check, SwarmView.read(new SwarmApi(manager), footprints.getByServiceIdMap())));
+      return withEvictions(
+          check, SwarmView.read(new SwarmApi(manager), footprints.getByServiceIdMap()));
     } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-        return Optional.ofNullable(check);
+      // A node of 0.6.0 has no footprints, so it cannot say what is slower.
+      if (check != null && e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
+        return check;
       }
       throw Failures.of(e, /* mayHaveApplied= */ false);
     }

@@ -1,5 +1,6 @@
 package dev.trivet.installer.commands;
 
+import dev.trivet.common.ServedLevel;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.SwarmNode;
@@ -76,7 +77,7 @@ public record StatusReport(
   /**
    * The same, with the details of the services.
    *
-   * @param services is not called if the cluster cannot check them
+   * @param services is not called if the cluster does not respond
    */
   public static StatusReport collect(SwarmSession session, Consumer<ServicesCheck> services) {
     Deployment deployment = Deployment.require(session);
@@ -88,13 +89,14 @@ public record StatusReport(
         new ClusterConnection(session, deployment.hosts(), credentials)) {
       hasAuthentication = cluster.logIn();
       status = cluster.status();
+      ServedLevel.require(status.getFeatureLevel());
       problems.addAll(Members.problems(status, deployment.numbers(), 0));
       if (!hasAuthentication && deployment.hasTls() && !credentials.rootPassword().isEmpty()) {
         problems.add("authentication is off; 'trivet swarm install' turns it on");
       }
-      Optional<ServicesCheck> check = ServiceStatus.check(session.manager(), cluster.client());
-      check.ifPresent(services);
-      check.map(ServiceStatus::problems).ifPresent(problems::addAll);
+      ServicesCheck check = ServiceStatus.check(session.manager(), cluster.client());
+      services.accept(check);
+      problems.addAll(ServiceStatus.problems(check));
     } catch (TrivetException e) {
       if (!Steps.isTransient(e.code())) {
         throw e;

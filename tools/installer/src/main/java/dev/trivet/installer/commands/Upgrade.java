@@ -15,7 +15,7 @@ import dev.trivet.installer.deployment.Nodes;
 import dev.trivet.installer.deployment.Preflight;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
-import dev.trivet.installer.deployment.Users;
+import dev.trivet.proto.api.ClusterStatusResponse;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -51,10 +51,15 @@ public final class Upgrade {
         new ClusterConnection(session, deployment.hosts(), credentials)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
+      ClusterStatusResponse status = cluster.status();
+      OldReleases.requireSupportedLevel(status);
       // Once a node is upgraded, the command must be able to continue or to go back.
-      if (deployment.agent() != null
-          && cluster.status().getMembersList().stream()
+      Service agent = deployment.agent();
+      if (agent != null
+          && status.getMembersList().stream()
               .allMatch(member -> member.getMaxFeatureLevel() < ONE_WRITER_LEVEL)) {
+        OldReleases.requireCurrentMounts(
+            Image.of(deployment.anyNode()), Image.of(agent), next, new Drivers(session).states());
         SecondWriters.requireNone(session.swarm().services(), cluster.client().volumes().list());
       }
       Preflight preflight = new Preflight(session, next);
@@ -64,7 +69,7 @@ public final class Upgrade {
       Consumer<ServiceEditor> change = service -> service.setImage(image.name(), image.reference());
       try {
         nodes.roll("with " + image, change.andThen(Deployment::keepInsecure));
-        if (deployment.agent() != null) {
+        if (agent != null) {
           progress.change(
               "update the volume drivers", () -> session.swarm().update(Deployment.AGENT, change));
           new Drivers(session).await(_ -> true);
@@ -82,10 +87,6 @@ public final class Upgrade {
       programs.updateFirewalls(deployment.usableServers());
       if (finalizes) {
         nodes.awaitHealthy(deployment.numbers());
-        // The users of a cluster that was deployed by hand are left to its operator.
-        if (!credentials.rootPassword().isEmpty()) {
-          new Users(session, cluster).markDriver();
-        }
         progress.say("finalize the upgrade");
         return cluster.client().settings().finalizeUpgrade().getFeatureLevel();
       }

@@ -17,7 +17,9 @@ import java.util.function.Predicate;
 public final class Drivers {
   public static final String READY = "ready";
 
-  /** A driver that cannot hand over its mounts serves until no container uses them. */
+  /**
+   * A driver without a keeper cannot hand over its mounts, and serves until no container uses them.
+   */
   public static final String OUTDATED = "old version, until no container there uses a volume";
 
   static final String WITHOUT_KEEPER =

@@ -1,5 +1,7 @@
 package dev.trivet.installer.deployment;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
@@ -28,9 +30,6 @@ import java.util.stream.Stream;
  * @param reference what services run
  */
 public record Image(String name, String reference) {
-  /** The default of releases 0.1.0 and 0.2.0, and of the stack files. */
-  private static final String LEGACY_DEFAULT = "trivet:0.1";
-
   /**
    * Swarm pulls a tag before every start. No such port exists, so that fails without a connection.
    */
@@ -97,20 +96,12 @@ public record Image(String name, String reference) {
           return container.imageName();
         }
       }
-      return defaultOn(daemon);
     } catch (IOException _) {
-      return defaultOn(daemon); // Not Linux, so not a container.
+      // Not Linux, so not a container.
     }
-  }
-
-  /** The image of this program's version, unless the daemon has only the legacy default. */
-  private static String defaultOn(Daemon daemon) {
-    String version = Image.class.getPackage().getImplementationVersion();
-    if (version == null) {
-      return LEGACY_DEFAULT; // Not running from a jar.
-    }
-    String current = "trivet:" + version;
-    return !daemon.hasImage(current) && daemon.hasImage(LEGACY_DEFAULT) ? LEGACY_DEFAULT : current;
+    // Only a jar knows its version.
+    return "trivet:"
+        + requireNonNullElse(Image.class.getPackage().getImplementationVersion(), "latest");
   }
 
   private static String idOf(Daemon daemon, String name) {

@@ -33,6 +33,8 @@ final class NodeAdditionTest {
   NodeAdditionTest() {
     Map<String, String> variables =
         Map.of(
+            "TRIVET_STACK_IMAGE",
+            "trivet",
             "TRIVET_STACK_HOST_1",
             "10.0.0.1",
             "TRIVET_STACK_HOST_2",

@@ -39,7 +39,8 @@ final class DataDirectoryTest {
   }
 
   private static ServiceEditor firstNode(String source) {
-    Map<String, String> variables = new HashMap<>(Map.of("TRIVET_STACK_DATA_1", source));
+    Map<String, String> variables =
+        new HashMap<>(Map.of("TRIVET_STACK_IMAGE", "trivet", "TRIVET_STACK_DATA_1", source));
     Deployment.NUMBERS.forEach(
         number -> variables.put("TRIVET_STACK_HOST_" + number, "10.0.0." + number));
     Json spec =

@@ -28,6 +28,7 @@ final class StackFilesTest {
   private static final StackFiles SHIPPED = new StackFiles(Path.of("../../deploy"));
   private static final Map<String, String> VARIABLES =
       Map.of(
+          "TRIVET_STACK_IMAGE", "trivet",
           "TRIVET_STACK_HOST_1", "10.0.0.1",
           "TRIVET_STACK_HOST_2", "10.0.0.2",
           "TRIVET_STACK_HOST_3", "10.0.0.3",
@@ -113,7 +114,7 @@ final class StackFilesTest {
 
   @Test
   void aMissingVariableIsNamed() {
-    assertThatThrownBy(() -> SHIPPED.driver("d", false, Map.of()))
+    assertThatThrownBy(() -> SHIPPED.driver("d", false, Map.of("TRIVET_STACK_IMAGE", "trivet")))
         .hasMessageContaining("TRIVET_ENDPOINTS");
   }
 }

@@ -4,8 +4,6 @@ import com.google.common.hash.Hashing;
 import dev.trivet.client.Volumes;
 import dev.trivet.driver.csi.kubernetes.ApiObject;
 import dev.trivet.driver.csi.kubernetes.KubernetesApi;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.volumes.VolumeClaim;
 import java.nio.charset.StandardCharsets;
@@ -41,28 +39,13 @@ public record ClaimRecorder(KubernetesApi api, String driverName, Volumes volume
 
   @Override
   public void run(ApiObject volume) {
-    if (store(volume.text("spec", "csi", "volumeHandle"), claimOf(volume))) {
-      var _ =
-          api.patch(
-              Resource.VOLUME.path(volume),
-              Map.of("metadata", Map.of("annotations", Map.of(RECORDED, checksum(volume)))));
-    }
-  }
-
-  /**
-   * Returns false until an upgrade is finalized. A node of an earlier version ignores the claim.
-   */
-  private boolean store(String name, VolumeClaim claim) {
-    try {
-      return volumes
-          .update(UpdateVolume.newBuilder().setName(name).setClaim(claim).build())
-          .hasClaim();
-    } catch (TrivetException e) {
-      if (e.code() == ErrorCode.UPGRADE_NOT_FINALIZED) {
-        return false;
-      }
-      throw e;
-    }
+    String name = volume.text("spec", "csi", "volumeHandle");
+    var _ =
+        volumes.update(UpdateVolume.newBuilder().setName(name).setClaim(claimOf(volume)).build());
+    var _ =
+        api.patch(
+            Resource.VOLUME.path(volume),
+            Map.of("metadata", Map.of("annotations", Map.of(RECORDED, checksum(volume)))));
   }
 
   private VolumeClaim claimOf(ApiObject volume) {
