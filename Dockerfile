@@ -4,7 +4,7 @@
 
 # Needs JDK 25, Maven and bash.
 ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
-# Needs glibc, libstdc++ and sh, and either apt-get or all of busybox, ssh and /usr/bin/perl.
+# Needs glibc, libstdc++ and sh, and either apt-get or all of busybox, ssh and nc.openbsd.
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
@@ -16,9 +16,9 @@ RUN MAVEN_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx768m" mvn -B -q -Pu
 RUN deploy/image/assemble deploy/target/trivet/lib /opt/trivet
 
 FROM ${BASE_IMAGE} AS base
-# The health check and the driver's agent use busybox, the agent and the keeper are in Perl, and `trivet swarm` uses ssh.
-RUN if [ ! -x /bin/busybox ] || [ ! -x /usr/bin/perl ] || ! command -v ssh >/dev/null; then \
-    apt-get update && apt-get install -y --no-install-recommends busybox-static openssh-client perl-base && rm -rf /var/lib/apt/lists/*; \
+# The health check and the driver's agent use busybox, the agent waits on Docker's socket with netcat, and `trivet swarm` uses ssh.
+RUN if [ ! -x /bin/busybox ] || ! command -v nc.openbsd >/dev/null || ! command -v ssh >/dev/null; then \
+    apt-get update && apt-get install -y --no-install-recommends busybox-static netcat-openbsd openssh-client && rm -rf /var/lib/apt/lists/*; \
   fi
 
 # deploy/image/build runs only this stage, with its own base and with files that it has assembled outside Docker.

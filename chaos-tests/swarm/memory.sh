@@ -6,17 +6,18 @@
 # shellcheck disable=SC2016
 sample() {
   lab exec "$1" bash -c '
-    for process in $(grep -lxE "java|perl" /proc/[0-9]*/comm 2>/dev/null); do
+    for process in $(grep -lxE "java|busybox|nc.openbsd" /proc/[0-9]*/comm 2>/dev/null); do
       process=${process%/comm}
       case $(tr "\0" " " <"$process/cmdline") in
         *" serve "*) kind=node ;;
         *" volume-plugin "*) kind=driver ;;
-        *VolumeAgent*) kind=agent ;;
-        *keeper*) kind=keeper ;;
-        *) kind=other ;;
+        *VolumeAgent* | nc.openbsd\ *) kind=agent ;;
+        *Keeper\ *) kind=keeper ;;
+        *java\ *) kind=other ;;
+        *) continue ;;
       esac
       awk -v p="${process#/proc/} $kind" -v c="$(cat "$process/comm")" "/^Rss:/ { rss = \$2 } /^Pss:/ { print p, \$2, rss, c }" "$process/smaps_rollup"
-    done'
+    done 2>/dev/null; true'
 }
 runs_jvms() { # runs_jvms SERVER KIND...: in alphabetical order
   local found
@@ -24,16 +25,17 @@ runs_jvms() { # runs_jvms SERVER KIND...: in alphabetical order
   echo "server $1 runs these JVMs: $found"
   [[ $found == "${*:2}" ]]
 }
-await_two_jvms() { # await_two_jvms SERVER...
+await_resting_jvms() { # await_resting_jvms SERVER...
   local i
-  for i in "$@"; do within 120 "server $i runs only the JVMs of the node and the driver" runs_jvms "$i" driver node; done
+  for i in "$@"; do within 120 "server $i runs only the JVMs of the node, the driver and the keeper" runs_jvms "$i" driver keeper node; done
 }
 sample_all() { local i; for i in 1 2 3; do sample "$i" | sed "s/^/$1 $i /"; done; } # sample_all TIME
 
-# report_memory FILE: for each server, the peak of each process and of their sum, in MiB.
+# report_memory FILE: for each server, the peak of each kind of process and of their sum, in MiB.
 report_memory() {
   awk -v limit="${memory_limit_mib:-0}" 'function raise(key, value) { if (value > peak[key]) peak[key] = value }
-    { raise($2 $4 "pss", $5); raise($2 $4 "rss", $6); raise($2 "totalpss", pss[$1, $2] += $5); raise($2 "totalrss", rss[$1, $2] += $6) }
+    { raise($2 $4 "pss", own_pss[$1, $2, $4] += $5); raise($2 $4 "rss", own_rss[$1, $2, $4] += $6)
+      raise($2 "totalpss", pss[$1, $2] += $5); raise($2 "totalrss", rss[$1, $2] += $6) }
     END {
       split("node driver agent keeper total", kinds)
       for (i = 1; i <= 3; i++) {
@@ -70,6 +72,7 @@ measure_idle() {
   report_disk
 }
 
+jvms_in() { awk '$7 == "java" { print $2, $3, $4 }' "$1" | sort -u; }
 measure_under_load() { # measure_under_load SECONDS SERVER PASSWORD: PostgreSQL must run on that server
   local seconds=$1 server=$2 pgbench files
   local -x PGHOST=$LAB_NET.$2 PGUSER=postgres PGPASSWORD=$3
@@ -88,7 +91,7 @@ measure_under_load() { # measure_under_load SECONDS SERVER PASSWORD: PostgreSQL 
   uniq -c "$work/files"
   wait "$pgbench" || fail "pgbench failed"
   wait "$files" || fail "writing the files failed"
-  cmp <(cut -d' ' -f2-4 "$work/before" | sort -u) <(cut -d' ' -f2-4 "$work/load" | sort -u) || fail "one of Trivet's processes was restarted"
+  cmp <(jvms_in "$work/before") <(jvms_in "$work/load") || fail "one of Trivet's processes was restarted"
   trivet volume ls
   report_disk
   say "memory under load on server $server:"

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
+import dev.trivet.driver.docker.keeper.Keeper;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
@@ -372,8 +373,11 @@ final class DriverRestartIT {
     Process process =
         start(
             List.of(
-                ForeignProgram.PERL.require().toString(),
-                "../deploy/image/keeper",
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "@../deploy/jvm/keeper.args",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Keeper.class.getName(),
                 "--docker",
                 directory.resolve("trivet.sock").toString(),
                 directory.resolve("mounts").toString(),

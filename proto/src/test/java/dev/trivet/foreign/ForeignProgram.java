@@ -47,7 +47,6 @@ public enum ForeignProgram {
   PATRONI("patroni", "patroni"),
   PATRONICTL("patronictl", "patroni"),
   PEBBLE("pebble", "pebble"),
-  PERL("/usr/bin/perl", "perl-base"),
   PHP_CGI("php-cgi", "php-cgi"),
   PK12UTIL("pk12util", "libnss3-tools"),
   PROMETHEUS("prometheus", "prometheus"),

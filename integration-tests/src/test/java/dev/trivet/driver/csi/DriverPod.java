@@ -18,11 +18,11 @@ record DriverPod(Process process, Path log) implements AutoCloseable {
     Path entrypoint = Files.createDirectory(home).resolve("entrypoint");
     Files.copy(
         Path.of("../deploy/image/entrypoint"), entrypoint, StandardCopyOption.COPY_ATTRIBUTES);
-    Files.copy(Path.of("../deploy/image/keeper"), home.resolve("keeper"));
     Files.createSymbolicLink(home.resolve("jvm"), Path.of("../deploy/jvm").toRealPath());
     Files.createSymbolicLink(home.resolve("runtime"), Path.of(System.getProperty("java.home")));
     Files.writeString(
         home.resolve("class-path"), "-cp \"" + System.getProperty("java.class.path") + "\"\n");
+    Files.copy(home.resolve("class-path"), home.resolve("keeper-class-path"));
     Path log = home.resolve("log");
     ProcessBuilder builder =
         new ProcessBuilder(

@@ -1,9 +1,10 @@
 package dev.trivet.driver.docker.agent;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import dev.trivet.common.Program;
+import dev.trivet.common.PrivateDirectory;
+import dev.trivet.driver.docker.keeper.Keeper;
+import dev.trivet.mount.kernel.DescriptorSocket;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -13,24 +14,56 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Packs the keeper plugin from the agent's own container, so it needs no registry: the script,
- * Perl, and the modules and libraries that the script loads.
+ * Packs the keeper plugin from the agent's own container, so it needs no registry: the Java
+ * runtime, the system libraries that this JVM has loaded, and the keeper's jars and flags.
  *
- * @param script {@code deploy/image/keeper}
+ * @param flags {@code deploy/jvm/keeper.args}
  */
-record KeeperFiles(Path script) implements KeeperPlugin.Packer {
-  static final String PERL = "/usr/bin/perl";
-
+record KeeperFiles(Path flags) implements KeeperPlugin.Packer {
   /** In the plugin. An installed keeper is replaced when this changes, not with every new image. */
-  static final String SCRIPT = "/keeper-2";
+  static final String CLASS_PATH = "/keeper-3/*";
+
+  /** Starts the keeper in the plugin. */
+  static final List<String> COMMAND =
+      List.of(
+          "/runtime/bin/java",
+          "@/keeper.args",
+          "-XX:SharedArchiveFile=/runtime/lib/keeper.jsa",
+          "-cp",
+          CLASS_PATH,
+          Keeper.class.getName());
+
+  /** A class from each module that the keeper uses. */
+  private static final List<Class<?>> MODULES =
+      List.of(Keeper.class, DescriptorSocket.class, PrivateDirectory.class);
+
+  /** What the keeper needs of the runtime. Only the image's has the class archive. */
+  private static final List<String> RUNTIME_FILES =
+      List.of(
+          "bin/java",
+          "conf",
+          "lib/jvm.cfg",
+          "lib/keeper.jsa",
+          "lib/modules",
+          "lib/server/libjvm.so",
+          "lib/libextnet.so",
+          "lib/libjava.so",
+          "lib/libjimage.so",
+          "lib/libjli.so",
+          "lib/libnet.so",
+          "lib/libnio.so",
+          "lib/libsyslookup.so",
+          "lib/libverify.so",
+          "lib/libzip.so");
+
+  private static final Path RUNTIME = Path.of(System.getProperty("java.home"));
 
   /** The paths that programs name for the dynamic loader, on x86-64 and arm64. */
   private static final List<Path> LOADERS =
       List.of(Path.of("/lib64/ld-linux-x86-64.so.2"), Path.of("/lib/ld-linux-aarch64.so.1"));
 
-  /** The image has the script beside the Java runtime. */
   static KeeperFiles ofImage() {
-    return new KeeperFiles(Path.of(System.getProperty("java.home")).resolveSibling("keeper"));
+    return new KeeperFiles(RUNTIME.resolveSibling("jvm/keeper.args"));
   }
 
   @Override
@@ -39,9 +72,17 @@ record KeeperFiles(Path script) implements KeeperPlugin.Packer {
     Path tar = staging.resolveSibling(staging.getFileName() + ".tar");
     try {
       Path root = staging.resolve("rootfs");
-      link(root, Path.of(SCRIPT), script);
-      for (Path file : neededFiles()) {
-        link(root, file, file);
+      link(root, Path.of("/keeper.args"), flags);
+      for (String name : RUNTIME_FILES) {
+        if (Files.exists(RUNTIME.resolve(name))) {
+          link(root, Path.of("/runtime", name), RUNTIME.resolve(name));
+        }
+      }
+      for (Class<?> type : MODULES) {
+        link(root, Path.of(CLASS_PATH).resolveSibling(type.getSimpleName() + ".jar"), jarOf(type));
+      }
+      for (Path library : systemLibraries()) {
+        link(root, library, library);
       }
       Files.writeString(staging.resolve("config.json"), config);
       Archive.writeFollowingLinks(staging, List.of("config.json", "rootfs"), tar);
@@ -64,13 +105,20 @@ record KeeperFiles(Path script) implements KeeperPlugin.Packer {
     Files.createSymbolicLink(link, target);
   }
 
+  private static Path jarOf(Class<?> type) {
+    return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
+  }
+
   /** Each under its own name, and under the names of the links that the loader looks for. */
-  private Set<Path> neededFiles() throws IOException {
-    String listing =
-        new String(Program.outputOf(List.of(PERL, script.toString(), "--files")), UTF_8);
-    List<Path> loaded = listing.lines().map(Path::of).toList();
+  private static Set<Path> systemLibraries() throws IOException {
+    Path runtime = RUNTIME.toRealPath();
+    List<Path> loaded =
+        Files.readAllLines(Path.of("/proc/self/maps")).stream()
+            .filter(line -> line.matches(".* /\\S+\\.so[.0-9]*"))
+            .map(line -> Path.of(line.substring(line.lastIndexOf(' ') + 1)))
+            .filter(library -> !library.startsWith(runtime))
+            .toList();
     Set<Path> names = new TreeSet<>(loaded);
-    names.add(Path.of(PERL));
     for (Path directory : loaded.stream().map(Path::getParent).distinct().toList()) {
       try (Stream<Path> siblings = Files.list(directory)) {
         for (Path link : siblings.filter(Files::isSymbolicLink).filter(Files::exists).toList()) {

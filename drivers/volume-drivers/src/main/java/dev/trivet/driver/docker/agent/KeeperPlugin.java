@@ -1,5 +1,6 @@
 package dev.trivet.driver.docker.agent;
 
+import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerPlugin;
 import dev.trivet.errors.TrivetException;
@@ -8,6 +9,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -18,12 +21,6 @@ import java.util.function.Consumer;
  */
 final class KeeperPlugin {
   static final String NAME = "trivet-keeper";
-
-  /**
-   * Must not change: the agent of an earlier release replaces a keeper with another description,
-   * even while one driver hands over to the next.
-   */
-  private static final String DESCRIPTION = "Keeps Trivet's mounts across driver restarts, v1";
 
   private static final String PLUGIN = "/plugins/" + NAME;
   private static final Duration FIRST_BACKOFF = Duration.ofSeconds(5);
@@ -67,7 +64,7 @@ final class KeeperPlugin {
     }
     try {
       DockerPlugin found = docker.findPlugin(NAME);
-      boolean isCurrent = found != null && found.entrypoint().contains(KeeperFiles.SCRIPT);
+      boolean isCurrent = found != null && found.entrypoint().contains(KeeperFiles.CLASS_PATH);
       if (!isCurrent) {
         if (found != null && found.isEnabled() && !mayReplace.getAsBoolean()) {
           return false;
@@ -109,23 +106,22 @@ final class KeeperPlugin {
 
   /** The binds are private and not recursive, so the plugin never holds a copy of a mount. */
   private static String config() {
+    List<String> command = new ArrayList<>(KeeperFiles.COMMAND);
+    command.add("--docker");
+    command.add("/plugins/" + DriverContainer.DRIVER + ".sock");
+    command.add("/mounts/" + DriverContainer.DRIVER);
+    command.add("/run/docker/plugins/keeper.sock");
     return """
-        {"description":"%s","documentation":"docs/reference/docker-driver.md",
+        {"description":"Keeps Trivet's mounts across driver restarts",
+         "documentation":"docs/reference/docker-driver.md",
          "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
          "network":{"type":"none"},
-         "entrypoint":["%s","%s","--docker",
-          "/plugins/%s.sock","/mounts/%s","/run/docker/plugins/keeper.sock"],
+         "entrypoint":%s,
+         "env":[{"name":"MALLOC_ARENA_MAX","value":"1"}],
          "mounts":[
           {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
           {"source":"%s","destination":"/mounts","type":"bind","options":["bind","rprivate","ro"]}]}
         """
-        .formatted(
-            DESCRIPTION,
-            KeeperFiles.PERL,
-            KeeperFiles.SCRIPT,
-            DriverContainer.DRIVER,
-            DriverContainer.DRIVER,
-            DriverContainer.PLUGINS,
-            DriverContainer.MOUNTS);
+        .formatted(Json.of(command), DriverContainer.PLUGINS, DriverContainer.MOUNTS);
   }
 }

@@ -7,22 +7,31 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The keeper as a JVM. Usage as a Docker plugin: {@code Keeper SOCKET MOUNTS OWN_SOCKET}. */
+/** Starts the keeper: as a Docker plugin, beside the CSI driver, or as a process of the host. */
 public final class Keeper {
   private Keeper() {}
 
   /**
    * Runs until the process is stopped.
    *
-   * @param arguments the driver's socket and mount directory, and the socket by which Docker checks
-   *     that this plugin has started
+   * @param arguments for the CSI driver, its state directory. For Docker, {@code --docker}, the
+   *     driver's socket and mount directory, and the socket by which Docker checks that this plugin
+   *     has started
    */
   public static void main(String[] arguments) throws IOException {
-    DriverPaths paths = new DriverPaths(Path.of(arguments[0]), Path.of(arguments[1]));
-    StandIn.startUnlessServed(paths);
-    // Docker waits only ten seconds for this, so the slow binding of native calls comes after it.
-    acceptDocker(Path.of(arguments[2]));
-    DescriptorStore.listen(paths).serve();
+    if (arguments.length == 4 && arguments[0].equals("--docker")) {
+      DriverPaths paths = new DriverPaths(Path.of(arguments[1]), Path.of(arguments[2]));
+      StandIn.startUnlessServed(paths);
+      // Docker waits only ten seconds for this, so the slow binding of native calls comes after it.
+      acceptDocker(Path.of(arguments[3]));
+      DescriptorStore.listen(paths).serve();
+    } else if (arguments.length == 1 && arguments[0].startsWith("/")) {
+      Path state = Path.of(arguments[0]);
+      DescriptorStore.listen(DriverPaths.ofCsi(state, state)).serve();
+    } else {
+      System.err.println("usage: csi-keeper /STATE/DIRECTORY");
+      System.exit(2);
+    }
   }
 
   /**

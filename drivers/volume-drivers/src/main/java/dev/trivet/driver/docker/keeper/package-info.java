@@ -7,8 +7,8 @@
  * and {@code KeeperClient} is the driver's side. Drivers and keepers of different releases work
  * together, so the protocol must not change.
  *
- * <p>These classes serve {@code volume-plugin --keeper}, which needs nothing but Java. The image
- * runs {@code deploy/image/keeper} instead, which does the same in a tenth of the memory.
+ * <p>The keeper waits nearly always, so it loads few classes, and only those of the JDK and of the
+ * jars that {@code KeeperFiles} packs.
  */
 @NullMarked
 package dev.trivet.driver.docker.keeper;

@@ -92,7 +92,7 @@ final class VolumeAgentTest {
   /** Between two drivers, only the keeper has the descriptors. */
   @Test
   void anOlderKeeperIsReplacedOnlyWhileTheNewDriverServes() {
-    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:[java]}}");
+    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:['/keeper-2']}}");
     tellOfCurrentDriver();
     engine.tells(DRIVER + "-previous/json", "{State:{Running:true}}");
     engine.tells("/containers/json", IN_USE);
@@ -114,7 +114,7 @@ final class VolumeAgentTest {
 
   @Test
   void nothingIsLeftToDoWhenTheDriverAndTheKeeperAreCurrent() {
-    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:['" + KeeperFiles.SCRIPT + "']}}");
+    engine.tells(KEEPER, "{Enabled:true,Config:{Entrypoint:['" + KeeperFiles.CLASS_PATH + "']}}");
     tellOfCurrentDriver();
 
     assertThat(agent.reconcile()).isTrue();
