@@ -10,7 +10,6 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.keeper.Keeper;
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.MountProcess;
 import dev.trivet.local.Python;
