@@ -52,11 +52,7 @@ const MEMBER_COLUMNS = [
 export function MaintenancePage({ overview }) {
   const isDamaged = overview.verdict.findings.some(isDamage);
   const { backup, standby } = overview.status;
-  const backups = [
-    h(LastBackup, backup ?? {}),
-    h(BackupSchedule, backup ?? {}),
-    h(BackupHistory),
-  ];
+  const backups = [h(LastBackup, backup ?? {}), h(BackupSchedule, backup ?? {}), h(BackupHistory)];
   return [
     h(PageHeader, {
       title: "Backups and scrub",
