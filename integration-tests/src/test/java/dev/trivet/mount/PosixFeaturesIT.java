@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.VolumePlugin;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.Python;
 import dev.trivet.local.TestClients;
@@ -112,7 +114,12 @@ final class PosixFeaturesIT {
     ForeignProgram.CURL.require();
     Path root = Files.createDirectory(directory.resolve("driver"));
     TrivetClient client = TestClients.connect(node.endpoints());
-    try (VolumePlugin _ = VolumePlugin.start(directory.resolve("driver.sock"), root, client)) {
+    try (VolumePlugin _ =
+        VolumePlugin.start(
+            new DriverPaths(directory.resolve("driver.sock"), root),
+            client,
+            LostServers.DEFAULT_LIMIT,
+            false)) {
       for (String options :
           List.of("'plain', 'Opts': {'ro': 'no'}", "'both', 'Opts': {'ro': 'True', 'suid': ''}")) {
         // The driver asks Docker to retry a call that takes long.

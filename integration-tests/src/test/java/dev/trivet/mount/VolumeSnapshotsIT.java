@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.VolumePlugin;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.LocalCluster;
@@ -170,7 +172,12 @@ final class VolumeSnapshotsIT {
             + " http://localhost/VolumeDriver.Create -d"
             + " '{\"Name\":\"staging\",\"Opts\":{\"from\":\"production@nightly\",\"snapshots\":\"daily=7,monthly=12\"}}'";
     TrivetClient driversClient = TestClients.connect(cluster.endpoints());
-    try (VolumePlugin _ = VolumePlugin.start(socket, directory.resolve("driver"), driversClient)) {
+    try (VolumePlugin _ =
+        VolumePlugin.start(
+            new DriverPaths(socket, directory.resolve("driver")),
+            driversClient,
+            LostServers.DEFAULT_LIMIT,
+            false)) {
       assertThat(shell(directory, create)).containsPattern("\"Err\": ?\"\"");
       trivet("volume snapshot rm production@nightly");
       assertThat(shell(directory, create))

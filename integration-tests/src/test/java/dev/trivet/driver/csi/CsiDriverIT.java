@@ -416,7 +416,7 @@ final class CsiDriverIT {
     DriverPod old = opened(DriverPod.start(directory.resolve("old"), command));
     old.awaitStarts(1);
     opened(new CsiClient(settings.csiSocket())).publish("lasting", target, ONCE);
-    assertThat(CsiDriver.start(settings, client, false)).isNull();
+    assertThat(CsiDriver.start(settings, client, null, false)).isNull();
     // Another process holds the file: this one would flush it whenever it starts a process.
     Process writer =
         new ProcessBuilder("dd", "bs=1", "oflag=sync", "of=" + target.resolve("file")).start();
@@ -465,7 +465,8 @@ final class CsiDriverIT {
 
   private static CsiDriver startDriver(String server) throws IOException {
     return opened(
-        Objects.requireNonNull(CsiDriver.start(settings(server), client, true, Duration.ZERO)));
+        Objects.requireNonNull(
+            CsiDriver.start(settings(server), client, null, true, Duration.ZERO)));
   }
 
   /** Prepares a pod's directory as kubelet does. */

@@ -7,6 +7,8 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
 import dev.trivet.node.InProcessCluster;
@@ -50,7 +52,10 @@ final class RootsVolumesTest {
     root = connect("root");
     driver =
         VolumePlugin.start(
-            directory.resolve("p.sock"), directory.resolve("mounts"), connect("volumes"));
+            new DriverPaths(directory.resolve("p.sock"), directory.resolve("mounts")),
+            connect("volumes"),
+            LostServers.DEFAULT_LIMIT,
+            false);
   }
 
   @BeforeEach

@@ -63,15 +63,10 @@ public final class CsiDriver implements AutoCloseable {
    * take over from a running driver.
    *
    * @param client stays the caller's
+   * @param kubernetes is asked whether the pods on a volume still exist; null to ask nobody
    * @param takesOver whether to replace a running driver
    * @return null if a driver is running that is not to be replaced
    */
-  public static @Nullable CsiDriver start(
-      CsiSettings settings, TrivetClient client, boolean takesOver) throws IOException {
-    return start(settings, client, takesOver, WAIT);
-  }
-
-  /** The same for a driver that can ask Kubernetes whether the pods on a volume still exist. */
   public static @Nullable CsiDriver start(
       CsiSettings settings,
       TrivetClient client,
@@ -82,12 +77,6 @@ public final class CsiDriver implements AutoCloseable {
   }
 
   static @Nullable CsiDriver start(
-      CsiSettings settings, TrivetClient client, boolean takesOver, Duration wait)
-      throws IOException {
-    return start(settings, client, null, takesOver, wait);
-  }
-
-  private static @Nullable CsiDriver start(
       CsiSettings settings,
       TrivetClient client,
       @Nullable ControllerSettings kubernetes,

@@ -1,14 +1,12 @@
 package dev.trivet.driver.docker;
 
-import com.google.gson.JsonObject;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.frames.FrameClient;
 import dev.trivet.client.internal.rpc.Login;
 import dev.trivet.client.internal.tls.ClientCertificates;
 import dev.trivet.client.internal.tls.EncodedCertificates;
 import dev.trivet.client.internal.tls.ReloadingContext;
+import dev.trivet.docker.http.Json;
 import dev.trivet.errors.TrivetException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -38,24 +36,24 @@ final class CredentialOffer {
    *     then, because they replace those of the running driver, whereas a password is tried besides
    *     its own
    */
-  static String encode(TrivetClient client, boolean isVerified) {
+  static Json encode(TrivetClient client, boolean isVerified) {
     FrameClient connections = connectionsOf(client);
     Login login = connections.logins().current();
-    JsonObject offer = new JsonObject();
-    offer.addProperty("Verified", isVerified);
-    offer.addProperty("User", login.user());
-    offer.addProperty("Password", login.password());
+    Json offer = Json.object();
+    offer.put("Verified", isVerified);
+    offer.put("User", login.user());
+    offer.put("Password", login.password());
     if (isVerified && connections.tls() instanceof ReloadingContext tls) {
       ClientCertificates certificates = tls.certificates();
-      offer.addProperty("Authorities", encode(certificates.authorities()));
-      offer.addProperty("Chain", encode(certificates.chain()));
+      offer.put("Authorities", encode(certificates.authorities()));
+      offer.put("Chain", encode(certificates.chain()));
       PrivateKey key = certificates.key();
       if (key != null) {
-        offer.addProperty("KeyAlgorithm", key.getAlgorithm());
-        offer.addProperty("Key", Base64.getEncoder().encodeToString(key.getEncoded()));
+        offer.put("KeyAlgorithm", key.getAlgorithm());
+        offer.put("Key", Base64.getEncoder().encodeToString(key.getEncoded()));
       }
     }
-    return offer.toString();
+    return offer;
   }
 
   private static String encode(List<X509Certificate> certificates) {
@@ -68,14 +66,11 @@ final class CredentialOffer {
         path.equals(CALL) ? accept(connectionsOf(client), request) : others.answer(path, request);
   }
 
-  private static Struct accept(FrameClient connections, Struct offer) {
+  private static Json accept(FrameClient connections, Json offer) {
     connections
         .logins()
-        .offer(
-            new Login(
-                field(offer, "User").getStringValue(), field(offer, "Password").getStringValue()),
-            field(offer, "Verified").getBoolValue());
-    if (offer.containsFields("Authorities") && connections.tls() instanceof ReloadingContext tls) {
+        .offer(new Login(offer.text("User"), offer.text("Password")), offer.flag("Verified"));
+    if (offer.has("Authorities") && connections.tls() instanceof ReloadingContext tls) {
       try {
         tls.use(
             new ClientCertificates(
@@ -87,24 +82,20 @@ final class CredentialOffer {
     return VolumeDriver.error("");
   }
 
-  private static List<X509Certificate> certificates(Struct offer, String name)
+  private static List<X509Certificate> certificates(Json offer, String name)
       throws GeneralSecurityException {
     return EncodedCertificates.decode(bytes(offer, name));
   }
 
-  private static @Nullable PrivateKey key(Struct offer) throws GeneralSecurityException {
-    return offer.containsFields("Key")
-        ? KeyFactory.getInstance(field(offer, "KeyAlgorithm").getStringValue())
+  private static @Nullable PrivateKey key(Json offer) throws GeneralSecurityException {
+    return offer.has("Key")
+        ? KeyFactory.getInstance(offer.text("KeyAlgorithm"))
             .generatePrivate(new PKCS8EncodedKeySpec(bytes(offer, "Key")))
         : null;
   }
 
-  private static byte[] bytes(Struct offer, String name) {
-    return Base64.getDecoder().decode(field(offer, name).getStringValue());
-  }
-
-  private static Value field(Struct offer, String name) {
-    return offer.getFieldsOrDefault(name, Value.getDefaultInstance());
+  private static byte[] bytes(Json offer, String name) {
+    return Base64.getDecoder().decode(offer.text(name));
   }
 
   private static FrameClient connectionsOf(TrivetClient client) {

@@ -2,9 +2,8 @@ package dev.trivet.driver.docker;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Struct;
-import com.google.protobuf.util.JsonFormat;
+import com.google.gson.JsonParseException;
+import dev.trivet.docker.http.Json;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -33,7 +32,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
   /** Implements the calls. May block. */
   interface Handler {
     /** The response, or null if there is no such call. */
-    @Nullable Struct answer(String path, Struct request);
+    @Nullable Json answer(String path, Json request);
   }
 
   private final Handler driver;
@@ -69,17 +68,18 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     var _ = connection.close();
   }
 
-  private @Nullable Struct answer(String path, String body) {
-    Struct.Builder request = Struct.newBuilder();
+  private @Nullable Json answer(String path, String body) {
+    Json request;
     try {
-      if (!body.isBlank()) {
-        JsonFormat.parser().merge(body, request);
-      }
-    } catch (InvalidProtocolBufferException e) {
+      request = body.isBlank() ? Json.object() : Json.parse(body);
+    } catch (JsonParseException e) {
       return VolumeDriver.error("the call's body is not a JSON object: " + e.getMessage());
     }
+    if (!request.element().isJsonObject()) {
+      return VolumeDriver.error("the call's body is not a JSON object");
+    }
     try {
-      return driver.answer(path, request.build());
+      return driver.answer(path, request);
     } catch (RuntimeException e) {
       // Catches everything: without a response, the Docker daemon would wait forever.
       LOG.error(getMarker("DriverConnection.failed"), "{} failed", path, e);
@@ -87,8 +87,9 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     }
   }
 
-  private void send(ChannelHandlerContext connection, @Nullable Struct answer, boolean staysOpen) {
-    byte[] body = json(answer == null ? VolumeDriver.error("there is no such call") : answer);
+  private void send(ChannelHandlerContext connection, @Nullable Json answer, boolean staysOpen) {
+    Json json = answer == null ? VolumeDriver.error("there is no such call") : answer;
+    byte[] body = json.toString().getBytes(StandardCharsets.UTF_8);
     DefaultFullHttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
@@ -102,17 +103,6 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
       connection.channel().config().setAutoRead(true);
     } else {
       sent.addListener(ChannelFutureListener.CLOSE);
-    }
-  }
-
-  private static byte[] json(Struct answer) {
-    try {
-      return JsonFormat.printer()
-          .omittingInsignificantWhitespace()
-          .print(answer)
-          .getBytes(StandardCharsets.UTF_8);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a struct of texts can always be printed", e);
     }
   }
 }

@@ -1,8 +1,5 @@
 package dev.trivet.driver.docker;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
-import com.google.protobuf.util.Values;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.Durabilities;
 import dev.trivet.client.internal.input.RootOptions;
@@ -16,10 +13,8 @@ import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotSchedule;
-import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +58,6 @@ public record DriverOptions(
   /** The name that other drivers use for the quota. */
   private static final String SIZE = "size";
 
-  private static final Set<String> OF_ROOT = Set.of("uid", "gid", "mode");
-
   static final DriverOptions NONE = of(Map.of());
 
   /** The most that the volume's files may hold; 0 is no limit. */
@@ -72,19 +65,12 @@ public record DriverOptions(
     return quota == null ? 0 : quota;
   }
 
-  /** As {@link #of(Struct)}. */
-  static DriverOptions of(Map<String, String> options) {
-    Struct.Builder fields = Struct.newBuilder();
-    options.forEach((name, value) -> fields.putFields(name, Values.of(value)));
-    return of(fields.build());
-  }
-
   /**
    * Reads the options.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if one is unknown or malformed
    */
-  public static DriverOptions of(Struct options) {
+  public static DriverOptions of(Map<String, String> options) {
     Long quota = null;
     Boolean shared = null;
     Boolean spares = null;
@@ -93,61 +79,35 @@ public record DriverOptions(
     Durability durability = Durability.DURABILITY_UNSPECIFIED;
     String from = "";
     SnapshotSchedule schedule = null;
-    Map<String, String> root = new HashMap<>();
+
     DriverMountOptions.Builder mount = DriverMountOptions.newBuilder();
-    for (Map.Entry<String, Value> option : options.getFieldsMap().entrySet()) {
-      if (option.getKey().equals(DURABILITY)) {
-        durability = Durabilities.parse(option.getValue().getStringValue());
-        continue;
+    for (Map.Entry<String, String> option : options.entrySet()) {
+      String value = option.getValue();
+      switch (option.getKey()) {
+        case DURABILITY -> durability = Durabilities.parse(value);
+        case SHARED -> shared = isOn(option);
+        case SPARES -> spares = isOn(option);
+        case BACKUP -> backup = isOn(option);
+        case SHARING -> sharing = SharingModes.parse(value);
+        case FROM -> from = source(value);
+        case SNAPSHOTS -> schedule = SnapshotSchedules.parse(value);
+        case READ_ONLY -> mount.setReadOnly(isOn(option));
+        case SUID -> mount.setSuid(isOn(option));
+        case "uid", "gid", "mode" -> {} // They are parsed together.
+        case QUOTA, SIZE -> {
+          long bytes = ByteSize.parse(value);
+          if (quota != null && bytes != quota) {
+            throw ErrorCode.INVALID_ARGUMENT.exception(
+                "the options quota and size mean the same but have different values: give only one");
+          }
+          quota = bytes;
+        }
+        default ->
+            throw ErrorCode.INVALID_ARGUMENT.exception(
+                "unknown option '"
+                    + option.getKey()
+                    + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, backup, from, snapshots, uid, gid, mode, ro and suid");
       }
-      if (option.getKey().equals(SHARED)) {
-        shared = isOn(option);
-        continue;
-      }
-      if (option.getKey().equals(SPARES)) {
-        spares = isOn(option);
-        continue;
-      }
-      if (option.getKey().equals(BACKUP)) {
-        backup = isOn(option);
-        continue;
-      }
-      if (option.getKey().equals(SHARING)) {
-        sharing = SharingModes.parse(option.getValue().getStringValue());
-        continue;
-      }
-      if (option.getKey().equals(FROM)) {
-        from = source(option.getValue().getStringValue());
-        continue;
-      }
-      if (option.getKey().equals(SNAPSHOTS)) {
-        schedule = SnapshotSchedules.parse(option.getValue().getStringValue());
-        continue;
-      }
-      if (OF_ROOT.contains(option.getKey())) {
-        root.put(option.getKey(), option.getValue().getStringValue());
-        continue;
-      }
-      if (option.getKey().equals(READ_ONLY)) {
-        mount.setReadOnly(isOn(option));
-        continue;
-      }
-      if (option.getKey().equals(SUID)) {
-        mount.setSuid(isOn(option));
-        continue;
-      }
-      if (!option.getKey().equals(QUOTA) && !option.getKey().equals(SIZE)) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "unknown option '"
-                + option.getKey()
-                + "': the options are quota (or size), as 500m or 1g, durability, shared, sharing, spares, backup, from, snapshots, uid, gid, mode, ro and suid");
-      }
-      long bytes = ByteSize.parse(option.getValue().getStringValue());
-      if (quota != null && bytes != quota) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "the options quota and size mean the same but have different values: give only one");
-      }
-      quota = bytes;
     }
     return new DriverOptions(
         quota,
@@ -156,7 +116,7 @@ public record DriverOptions(
         mount.getReadOnly() || mount.getSuid() ? mount.build() : null,
         from,
         schedule,
-        RootOptions.parse(root.get("uid"), root.get("gid"), root.get("mode")),
+        RootOptions.parse(options.get("uid"), options.get("gid"), options.get("mode")),
         sharing,
         spares,
         backup);
@@ -178,12 +138,9 @@ public record DriverOptions(
   }
 
   /** Whether the quota was given as a bare number that is too small to be meant as bytes. */
-  boolean quotaLacksUnit(Struct given) {
-    Value text =
-        given.getFieldsOrDefault(QUOTA, given.getFieldsOrDefault(SIZE, Value.getDefaultInstance()));
-    return quotaBytes() > 0
-        && quotaBytes() < 1 << 20
-        && text.getStringValue().strip().matches("[0-9]+");
+  boolean quotaLacksUnit(Map<String, String> given) {
+    String text = given.getOrDefault(QUOTA, given.getOrDefault(SIZE, ""));
+    return quotaBytes() > 0 && quotaBytes() < 1 << 20 && text.strip().matches("[0-9]+");
   }
 
   /** An unset variable in a stack file must not give an empty volume instead of a copy. */
@@ -196,8 +153,8 @@ public record DriverOptions(
   }
 
   /** An option without a value, as in {@code --opt suid}, is on. */
-  private static boolean isOn(Map.Entry<String, Value> option) {
-    String value = option.getValue().getStringValue();
+  private static boolean isOn(Map.Entry<String, String> option) {
+    String value = option.getValue();
     return switch (value.strip().toLowerCase(Locale.ROOT)) {
       case "", "true", "yes", "on", "1" -> true;
       case "false", "no", "off", "0" -> false;

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,10 +41,10 @@ final class KernelMount implements OpenMount {
   private final ResumableMount mount;
   private final KeeperClient keeper;
 
-  /** Docker may unmount during a handover. */
-  private final ReentrantLock lock = new ReentrantLock();
-
-  /** Whether it was closed or suspended. Guarded by the lock. */
+  /**
+   * Whether it was closed or suspended. Guarded by this object's lock, because Docker may unmount
+   * during a handover.
+   */
   private boolean hasEnded;
 
   private volatile boolean isSuspended;
@@ -130,13 +129,8 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
-  public boolean pause(Duration limit) throws InterruptedException {
-    lock.lock();
-    try {
-      return !hasEnded && isAlive() && mount.pause(limit);
-    } finally {
-      lock.unlock();
-    }
+  public synchronized boolean pause(Duration limit) throws InterruptedException {
+    return !hasEnded && isAlive() && mount.pause(limit);
   }
 
   @Override
@@ -145,8 +139,7 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
-  public void suspend() {
-    lock.lock();
+  public synchronized void suspend() {
     try {
       if (!hasEnded) {
         keeper.put(names.queue(), mount.duplicateQueue());
@@ -161,8 +154,6 @@ final class KernelMount implements OpenMount {
           names.volume(),
           e);
       keeper.drop(names.queue());
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -172,8 +163,7 @@ final class KernelMount implements OpenMount {
   }
 
   @Override
-  public void close() {
-    lock.lock();
+  public synchronized void close() {
     try {
       if (!hasEnded) {
         hasEnded = true;
@@ -182,8 +172,6 @@ final class KernelMount implements OpenMount {
       }
     } catch (IOException e) {
       LOG.warn(getMarker("KernelMount.state-not-deleted"), "failed to delete {}", place.state(), e);
-    } finally {
-      lock.unlock();
     }
   }
 }

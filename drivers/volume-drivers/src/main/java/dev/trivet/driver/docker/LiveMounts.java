@@ -19,8 +19,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,11 +48,9 @@ final class LiveMounts {
   private final Path root;
   private final Duration grace;
   private final Executor work = task -> Thread.ofVirtual().name("trivet-mount").start(task);
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition userLeft = lock.newCondition();
   private final Map<String, LiveMount> byVolume = new HashMap<>();
 
-  /** While set, nothing is mounted. Guarded by the lock. */
+  /** While set, nothing is mounted. Guarded by this object's lock, like the mounts. */
   private boolean isStopping;
 
   /**
@@ -91,8 +87,7 @@ final class LiveMounts {
     while (true) {
       LiveMount mount;
       CompletableFuture<Boolean> closing;
-      lock.lock();
-      try {
+      synchronized (this) {
         requireRunning();
         mount = byVolume.computeIfAbsent(volume, _ -> begin(volume, with == null ? opener : with));
         if (mount.closing == null && mount.isOpen()) {
@@ -110,8 +105,6 @@ final class LiveMounts {
           var _ = beginClosing(mount);
         }
         closing = mount.closing;
-      } finally {
-        lock.unlock();
       }
       if (closing != null) {
         deadline.await(closing, "unmounting the last mount of volume " + volume);
@@ -125,15 +118,9 @@ final class LiveMounts {
   }
 
   /** Throws STOPPING once {@link #stopMounting} was called. */
-  void requireRunning() {
-    lock.lock();
-    try {
-      if (isStopping) {
-        throw ErrorCode.STOPPING.exception(
-            "the volume driver is stopping and accepts no new mounts");
-      }
-    } finally {
-      lock.unlock();
+  synchronized void requireRunning() {
+    if (isStopping) {
+      throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
     }
   }
 
@@ -142,15 +129,12 @@ final class LiveMounts {
    */
   void unmount(String volume, String id, CallDeadline deadline) {
     CompletableFuture<Boolean> closing;
-    lock.lock();
-    try {
+    synchronized (this) {
       LiveMount mount = byVolume.get(volume);
       if (mount == null || !mount.removeUser(id)) {
         return;
       }
       closing = beginClosing(mount);
-    } finally {
-      lock.unlock();
     }
     deadline.await(closing, "unmounting volume " + volume);
   }
@@ -158,15 +142,12 @@ final class LiveMounts {
   /** Ends a mount whatever its users. One that is still being made ends after the grace period. */
   void unmountAll(String volume, CallDeadline deadline) {
     CompletableFuture<Boolean> closing;
-    lock.lock();
-    try {
+    synchronized (this) {
       LiveMount mount = byVolume.get(volume);
       if (mount == null || !(mount.isOpen() || mount.isResumed)) {
         return;
       }
       closing = beginClosing(mount);
-    } finally {
-      lock.unlock();
     }
     deadline.await(closing, "unmounting volume " + volume);
   }
@@ -178,8 +159,7 @@ final class LiveMounts {
    */
   void release(String volume, CallDeadline deadline) {
     CompletableFuture<Boolean> closing;
-    lock.lock();
-    try {
+    synchronized (this) {
       LiveMount mount = byVolume.get(volume);
       if (mount == null || !mount.isOpen()) {
         return;
@@ -189,43 +169,28 @@ final class LiveMounts {
             "volume " + volume + " has " + mount.countUsers() + " users on this server");
       }
       closing = beginClosing(mount);
-    } finally {
-      lock.unlock();
     }
     deadline.await(closing, "unmounting volume " + volume);
   }
 
   /** Where a volume is mounted, or empty. */
-  String directoryOf(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount != null && mount.closing == null && mount.isOpen()
-          ? mount.directory.toString()
-          : "";
-    } finally {
-      lock.unlock();
-    }
+  synchronized String directoryOf(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount != null && mount.closing == null && mount.isOpen()
+        ? mount.directory.toString()
+        : "";
   }
 
   /** The state of the volume's mount on this server, for display; null if there is none. */
-  @Nullable String stateOf(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount == null ? null : mount.state();
-    } finally {
-      lock.unlock();
-    }
+  synchronized @Nullable String stateOf(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount == null ? null : mount.state();
   }
 
   void addMetrics(MetricsPage page) {
     List<LiveMount> open;
-    lock.lock();
-    try {
+    synchronized (this) {
       open = byVolume.values().stream().filter(LiveMount::isOpen).toList();
-    } finally {
-      lock.unlock();
     }
     page.gauge("trivet_driver_mounts", "Volumes that are mounted on this server.", open.size());
     page.counter("trivet_driver_mount_failures_total", "Failed attempts to mount.", failures.get());
@@ -236,74 +201,46 @@ final class LiveMounts {
   }
 
   /** The session ids of the open mounts, by volume. */
-  Map<String, Long> sessionIds() {
-    lock.lock();
-    try {
-      return byVolume.values().stream()
-          .filter(mount -> mount.isOpen() && mount.closing == null)
-          .collect(toMap(mount -> mount.volume, mount -> mount.opening.join().sessionId()));
-    } finally {
-      lock.unlock();
-    }
+  synchronized Map<String, Long> sessionIds() {
+    return byVolume.values().stream()
+        .filter(mount -> mount.isOpen() && mount.closing == null)
+        .collect(toMap(mount -> mount.volume, mount -> mount.opening.join().sessionId()));
   }
 
   /** How many ids use the volume here. */
-  int usersOf(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount == null ? 0 : mount.countUsers();
-    } finally {
-      lock.unlock();
-    }
+  synchronized int usersOf(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount == null ? 0 : mount.countUsers();
   }
 
   /** The ids that use the volume's mount, unless that is dead. */
-  Set<String> liveUsersOf(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount == null || "".equals(mount.mountedAt()) ? Set.of() : mount.userIds();
-    } finally {
-      lock.unlock();
-    }
+  synchronized Set<String> liveUsersOf(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount == null || "".equals(mount.mountedAt()) ? Set.of() : mount.userIds();
   }
 
   /** Whether the volume has a working mount here that keeps other servers out. */
-  boolean isExclusive(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount != null
-          && mount.isOpen()
-          && mount.closing == null
-          && mount.opening.join().isAlive()
-          && !mount.opening.join().isShared();
-    } finally {
-      lock.unlock();
-    }
+  synchronized boolean isExclusive(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount != null
+        && mount.isOpen()
+        && mount.closing == null
+        && mount.opening.join().isAlive()
+        && !mount.opening.join().isShared();
   }
 
   /** See {@link VolumeStatus#MOUNTED_AT}. */
-  @Nullable String mountedAt(String volume) {
-    lock.lock();
-    try {
-      LiveMount mount = byVolume.get(volume);
-      return mount == null ? "" : mount.mountedAt();
-    } finally {
-      lock.unlock();
-    }
+  synchronized @Nullable String mountedAt(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount == null ? "" : mount.mountedAt();
   }
 
   /** Takes over a mount of the previous driver, in the background. */
   void resume(String volume, Map<String, Integer> users, MountOpener resumer) {
     LiveMount mount = new LiveMount(volume, root.resolve(volume));
-    lock.lock();
-    try {
+    synchronized (this) {
       mount.inheritUsers(users);
       byVolume.put(volume, mount);
-    } finally {
-      lock.unlock();
     }
     work.execute(() -> open(mount, resumer));
   }
@@ -312,29 +249,20 @@ final class LiveMounts {
    * A new daemon unmounts once for each container that it keeps running, and never for those that
    * it has stopped after a crash.
    */
-  void daemonRestarted() {
-    lock.lock();
-    try {
-      byVolume.values().forEach(LiveMount::countUsersOnce);
-      byVolume.values().forEach(LiveMount::doubtUsers);
-    } finally {
-      lock.unlock();
-    }
+  synchronized void daemonRestarted() {
+    byVolume.values().forEach(LiveMount::countUsersOnce);
+    byVolume.values().forEach(LiveMount::doubtUsers);
   }
 
   /** Ends the mounts whose Unmount may never come, once no container has had them for the grace. */
   void releaseAbandoned() {
     List<LiveMount> doubtful;
-    lock.lock();
-    try {
+    synchronized (this) {
       doubtful = byVolume.values().stream().filter(LiveMount::mayBeAbandoned).toList();
-    } finally {
-      lock.unlock();
     }
     for (LiveMount mount : doubtful) {
       boolean isInContainer = mount.opening.join().mayBeInContainer();
-      lock.lock();
-      try {
+      synchronized (this) {
         if (isInContainer) {
           mount.usedNanos = System.nanoTime();
         } else if (mount.mayBeAbandoned()
@@ -345,39 +273,26 @@ final class LiveMounts {
               mount.volume);
           var _ = beginClosing(mount);
         }
-      } finally {
-        lock.unlock();
       }
     }
   }
 
   /** Rejects new mounts from now on, and returns the open ones that are in use. */
-  List<OpenMount> stopMounting() {
-    lock.lock();
-    try {
-      isStopping = true;
-      return byVolume.values().stream()
-          .filter(mount -> mount.isOpen() && mount.hasUsers())
-          .map(mount -> mount.opening.join())
-          .toList();
-    } finally {
-      lock.unlock();
-    }
+  synchronized List<OpenMount> stopMounting() {
+    isStopping = true;
+    return byVolume.values().stream()
+        .filter(mount -> mount.isOpen() && mount.hasUsers())
+        .map(mount -> mount.opening.join())
+        .toList();
   }
 
-  void continueMounting() {
-    lock.lock();
-    try {
-      isStopping = false;
-    } finally {
-      lock.unlock();
-    }
+  synchronized void continueMounting() {
+    isStopping = false;
   }
 
   /** Waits until every user has left, but no longer than the limit. */
-  void awaitUnused(Duration limit) {
-    long left = limit.toNanos();
-    lock.lock();
+  synchronized void awaitUnused(Duration limit) {
+    long end = System.nanoTime() + limit.toNanos();
     try {
       // A daemon that restarts after a crash stops this driver, and sends no Unmount.
       byVolume.values().forEach(LiveMount::doubtUsers);
@@ -390,25 +305,19 @@ final class LiveMounts {
               limit);
         }
       }
-      while (left > 0 && byVolume.values().stream().anyMatch(LiveMount::hasUsers)) {
-        left = userLeft.awaitNanos(left);
+      while (end - System.nanoTime() > 0
+          && byVolume.values().stream().anyMatch(LiveMount::hasUsers)) {
+        TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Whether an unmount has data for which the cluster has no room yet. */
-  boolean isWaitingForRoom() {
-    lock.lock();
-    try {
-      return byVolume.values().stream()
-          .anyMatch(mount -> mount.isOpen() && mount.opening.join().isWaitingForRoom());
-    } finally {
-      lock.unlock();
-    }
+  synchronized boolean isWaitingForRoom() {
+    return byVolume.values().stream()
+        .anyMatch(mount -> mount.isOpen() && mount.opening.join().isWaitingForRoom());
   }
 
   /**
@@ -417,15 +326,12 @@ final class LiveMounts {
    */
   void closeAll(Duration limit) {
     List<CompletableFuture<Boolean>> all;
-    lock.lock();
-    try {
+    synchronized (this) {
       all =
           byVolume.values().stream()
               .filter(mount -> mount.isOpen() && !mount.opening.join().isSuspended())
               .map(this::beginClosing)
               .toList();
-    } finally {
-      lock.unlock();
     }
     try {
       awaitClosed(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), limit);
@@ -483,28 +389,18 @@ final class LiveMounts {
         .execute(() -> closeIfUnclaimed(mount));
   }
 
-  private void forget(LiveMount mount) {
-    lock.lock();
-    try {
-      byVolume.remove(mount.volume, mount);
-      userLeft.signalAll();
-    } finally {
-      lock.unlock();
-    }
+  private synchronized void forget(LiveMount mount) {
+    byVolume.remove(mount.volume, mount);
+    notifyAll();
   }
 
-  private void closeIfUnclaimed(LiveMount mount) {
-    lock.lock();
-    try {
-      if (!mount.hasUsers() && mount.closing == null) {
-        LOG.info(
-            getMarker("LiveMounts.nobody-claimed-volume-it-is-unmounted"),
-            "no container claimed volume {}; unmounting it",
-            mount.volume);
-        var _ = beginClosing(mount);
-      }
-    } finally {
-      lock.unlock();
+  private synchronized void closeIfUnclaimed(LiveMount mount) {
+    if (!mount.hasUsers() && mount.closing == null) {
+      LOG.info(
+          getMarker("LiveMounts.nobody-claimed-volume-it-is-unmounted"),
+          "no container claimed volume {}; unmounting it",
+          mount.volume);
+      var _ = beginClosing(mount);
     }
   }
 
@@ -515,7 +411,7 @@ final class LiveMounts {
       closing = mount.opening.handleAsync((opened, _) -> close(mount, opened), work);
       mount.closing = closing;
       mount.forgetUsers();
-      userLeft.signalAll();
+      notifyAll();
     }
     return closing;
   }

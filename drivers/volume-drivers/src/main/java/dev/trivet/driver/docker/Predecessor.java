@@ -32,33 +32,10 @@ final class Predecessor {
    *
    * @param takesOver whether to replace a running driver. It is asked only when this one can use
    *     the cluster, so wrong settings never end a working mount
+   * @param check throws if this driver's settings are wrong
    * @throws TrivetException INVALID_ARGUMENT if a driver serves it that is not to be replaced
    */
-  static void displace(Path socket, boolean takesOver, TrivetClient client) {
-    displace(socket, takesOver, client, client.volumes()::list);
-  }
-
-  /** The same with another check of this driver's settings, which throws if they are wrong. */
   static void displace(Path socket, boolean takesOver, TrivetClient client, Runnable check) {
-    displace(
-        socket,
-        takesOver,
-        () -> {
-          // With this password, the running driver does not even pause when it becomes the valid
-          // one.
-          var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, false));
-          check.run();
-          var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, true));
-        });
-  }
-
-  /**
-   * As the other.
-   *
-   * @param prepare precedes each request to hand over, and throws unless this driver can use the
-   *     cluster
-   */
-  static void displace(Path socket, boolean takesOver, Runnable prepare) {
     if (!DriverPaths.isServed(socket) || ask(socket, false).equals(ACCEPTED)) {
       return;
     }
@@ -68,7 +45,10 @@ final class Predecessor {
     while (DriverPaths.isServed(socket)) {
       String obstacle;
       try {
-        prepare.run();
+        // With this password, the running driver does not even pause when it becomes the valid one.
+        var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, false));
+        check.run();
+        var _ = post(socket, CredentialOffer.CALL, CredentialOffer.encode(client, true));
         obstacle = ask(socket, true);
       } catch (TrivetException e) {
         obstacle = e.getMessage();
@@ -90,13 +70,13 @@ final class Predecessor {
   }
 
   private static String ask(Path socket, boolean takesOver) {
-    return post(socket, DriverPaths.YIELD_CALL, "{\"" + TAKE_OVER + "\":" + takesOver + "}");
+    return post(socket, DriverPaths.YIELD_CALL, Json.object().put(TAKE_OVER, takesOver));
   }
 
-  private static String post(Path socket, String call, String body) {
+  private static String post(Path socket, String call, Json body) {
     try {
       Daemon driver = Daemon.connectingEachTime(socket, TIMEOUT);
-      return driver.send("POST", call, Json.parse(body)).json().toString();
+      return driver.send("POST", call, body).json().toString();
     } catch (TrivetException e) {
       return "the call %s failed: %s".formatted(call, e.getCause());
     }

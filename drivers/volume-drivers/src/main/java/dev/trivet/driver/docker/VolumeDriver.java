@@ -2,9 +2,7 @@ package dev.trivet.driver.docker;
 
 import static org.slf4j.MarkerFactory.getMarker;
 
-import com.google.protobuf.ListValue;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.spares.Spares;
 import dev.trivet.errors.ErrorCode;
@@ -14,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -75,7 +74,7 @@ final class VolumeDriver {
   }
 
   /** The response to a call, or null if the API has no such path. */
-  @Nullable Struct answer(String path, Struct request) {
+  @Nullable Json answer(String path, Json request) {
     CallDeadline deadline = new CallDeadline(LIMIT);
     CallDeadline patient = new CallDeadline(wait.plus(LIMIT));
     try {
@@ -86,14 +85,14 @@ final class VolumeDriver {
         case "/VolumeDriver.Remove" -> remove(name(request), deadline);
         case "/VolumeDriver.Mount" -> mount(name(request), id(request), patient);
         case "/VolumeDriver.Unmount" -> unmount(name(request), id(request), deadline);
-        case "/VolumeDriver.Path" -> done("Mountpoint", text(mounts.directoryOf(name(request))));
+        case "/VolumeDriver.Path" -> done().put("Mountpoint", mounts.directoryOf(name(request)));
         case "/VolumeDriver.Get" -> get(name(request), deadline);
         case "/VolumeDriver.List" -> list(deadline);
         case DriverPaths.YIELD_CALL -> yieldTo(request, handOver);
         default -> null;
       };
     } catch (TrivetException e) {
-      return error(e.getMessage() + " (next: " + nextStep(e, field(request, "Name")) + ")");
+      return error(e.getMessage() + " (next: " + nextStep(e, request.text("Name")) + ")");
     }
   }
 
@@ -117,12 +116,12 @@ final class VolumeDriver {
         : code.nextStep();
   }
 
-  static Struct error(String message) {
-    return Struct.newBuilder().putFields("Err", text(message)).build();
+  static Json error(String message) {
+    return Json.object().put("Err", message);
   }
 
-  static Struct yieldTo(Struct successor, Runnable handOver) {
-    if (!successor.getFieldsOrDefault(Predecessor.TAKE_OVER, text("")).getBoolValue()) {
+  static Json yieldTo(Json successor, Runnable handOver) {
+    if (!successor.flag(Predecessor.TAKE_OVER)) {
       return error("a volume driver is running");
     }
     handOver.run();
@@ -130,18 +129,18 @@ final class VolumeDriver {
   }
 
   /** A daemon's first call, so any existing mounts were made for an earlier one. */
-  private Struct activate() {
+  private Json activate() {
     mounts.daemonRestarted();
-    return done("Implements", list(ListValue.newBuilder().addValues(text("VolumeDriver"))));
+    return done().put("Implements", List.of("VolumeDriver"));
   }
 
   /** Global: a volume of one name is the same on every server. */
-  private static Struct capabilities() {
-    return done("Capabilities", object(Struct.newBuilder().putFields("Scope", text("global"))));
+  private static Json capabilities() {
+    return done().put("Capabilities", Map.of("Scope", "global"));
   }
 
-  private Struct create(String name, Struct request, CallDeadline deadline) {
-    Struct given = request.getFieldsOrDefault("Opts", Value.getDefaultInstance()).getStructValue();
+  private Json create(String name, Json request, CallDeadline deadline) {
+    Map<String, String> given = request.textFields("Opts");
     DriverOptions wanted = DriverOptions.of(given);
     if (wanted.quotaLacksUnit(given)) {
       LOG.warn(
@@ -158,7 +157,7 @@ final class VolumeDriver {
     return done();
   }
 
-  private Struct remove(String name, CallDeadline deadline) {
+  private Json remove(String name, CallDeadline deadline) {
     mounts.release(name, deadline);
     return within(
         deadline,
@@ -169,7 +168,7 @@ final class VolumeDriver {
         });
   }
 
-  private Struct mount(String name, String id, CallDeadline deadline) {
+  private Json mount(String name, String id, CallDeadline deadline) {
     // A spare's takeover must not need the swarm.
     if (!soleMounts.isUser(name, id) && !soleMounts.isReserved(name)) {
       mounts.requireRunning();
@@ -186,7 +185,7 @@ final class VolumeDriver {
         hasSpares(name, deadline)
             ? mountWithSpares(name, id, deadline)
             : soleMounts.mount(name, id, this::objection, wait, deadline);
-    return done("Mountpoint", text(directory.toString()));
+    return done().put("Mountpoint", directory);
   }
 
   /** A mount from before the volume was shared gets no more writers, so that it can end. */
@@ -219,7 +218,7 @@ final class VolumeDriver {
         : ofReplica;
   }
 
-  private Struct unmount(String name, String id, CallDeadline deadline) {
+  private Json unmount(String name, String id, CallDeadline deadline) {
     spares.unmount(name, id);
     mounts.unmount(name, id, deadline);
     return done();
@@ -230,53 +229,42 @@ final class VolumeDriver {
    * name. So a known volume is reported even if the cluster is unresponsive or denies access; Mount
    * fails then. Unknown names must fail, because Docker also asks for those of new local volumes.
    */
-  private Struct get(String name, CallDeadline deadline) {
+  private Json get(String name, CallDeadline deadline) {
     String state = mounts.stateOf(name);
-    Struct.Builder status = Struct.newBuilder();
-    Struct.Builder volume =
-        Struct.newBuilder()
-            .putFields("Name", text(name))
-            .putFields("Mountpoint", text(mounts.directoryOf(name)));
+    Json volume = describe(name);
+    Json status = volume.child("Status");
     try {
       VolumeRecord record = within(deadline, "looking at volume " + name, () -> volumes.get(name));
-      volume.putFields(
-          "CreatedAt", text(Instant.ofEpochMilli(record.getCreatedMillis()).toString()));
-      VolumeStatus.of(record).forEach((field, value) -> status.putFields(field, text(value)));
+      volume.put("CreatedAt", Instant.ofEpochMilli(record.getCreatedMillis()));
+      VolumeStatus.of(record).forEach(status::put);
     } catch (TrivetException e) {
       boolean exists =
           state != null || volumes.isKnown(name) || e.code() == ErrorCode.PERMISSION_DENIED;
       if (!exists || e.code() == ErrorCode.VOLUME_NOT_FOUND) {
         throw e;
       }
-      status.putFields("cluster", text(String.valueOf(e.getMessage())));
+      status.put("cluster", String.valueOf(e.getMessage()));
     }
     String mountedAt = mounts.mountedAt(name);
     if (mountedAt != null) {
-      status.putFields(VolumeStatus.MOUNTED_AT, text(mountedAt));
+      status.put(VolumeStatus.MOUNTED_AT, mountedAt);
     }
     status
-        .putFields(
+        .put(
             "here",
-            text(
-                state != null
-                    ? state
-                    : spares.awaitedVolumes().contains(name)
-                        ? "a spare is waiting"
-                        : "not mounted"))
-        .putFields("users_here", text(Integer.toString(mounts.usersOf(name))));
-    return done("Volume", object(volume.putFields("Status", object(status))));
+            state != null
+                ? state
+                : spares.awaitedVolumes().contains(name) ? "a spare is waiting" : "not mounted")
+        .put("users_here", Integer.toString(mounts.usersOf(name)));
+    return done().put("Volume", volume);
   }
 
-  private Struct list(CallDeadline deadline) {
-    ListValue.Builder all = ListValue.newBuilder();
-    for (String name : listedOrKnown(deadline)) {
-      all.addValues(
-          object(
-              Struct.newBuilder()
-                  .putFields("Name", text(name))
-                  .putFields("Mountpoint", text(mounts.directoryOf(name)))));
-    }
-    return done("Volumes", list(all));
+  private Json list(CallDeadline deadline) {
+    return done().put("Volumes", listedOrKnown(deadline).stream().map(this::describe).toList());
+  }
+
+  private Json describe(String name) {
+    return Json.object().put("Name", name).put("Mountpoint", mounts.directoryOf(name));
   }
 
   private List<String> listedOrKnown(CallDeadline deadline) {
@@ -305,8 +293,8 @@ final class VolumeDriver {
     return deadline.await(running, what);
   }
 
-  private static String name(Struct request) {
-    String name = field(request, "Name");
+  private static String name(Json request) {
+    String name = request.text("Name");
     if (!isValidName(name)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "volume name '" + name + "' is not of the form " + NAME);
@@ -314,35 +302,15 @@ final class VolumeDriver {
     return name;
   }
 
-  private static String id(Struct request) {
-    String id = field(request, "ID");
+  private static String id(Json request) {
+    String id = request.text("ID");
     if (id.isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the call has no ID");
     }
     return id;
   }
 
-  private static String field(Struct request, String name) {
-    return request.getFieldsOrDefault(name, Value.getDefaultInstance()).getStringValue();
-  }
-
-  private static Struct done() {
+  private static Json done() {
     return error("");
-  }
-
-  private static Struct done(String field, Value value) {
-    return done().toBuilder().putFields(field, value).build();
-  }
-
-  private static Value text(String text) {
-    return Value.newBuilder().setStringValue(text).build();
-  }
-
-  private static Value object(Struct.Builder fields) {
-    return Value.newBuilder().setStructValue(fields).build();
-  }
-
-  private static Value list(ListValue.Builder values) {
-    return Value.newBuilder().setListValue(values).build();
   }
 }

@@ -43,12 +43,7 @@ public final class VolumePlugin implements AutoCloseable {
   private final PluginSocket socket;
   private final CountDownLatch replaced = new CountDownLatch(1);
 
-  VolumePlugin(TrivetClient client, DriverPaths paths, DriverCore core, Duration wait)
-      throws IOException {
-    this(client, paths, core, wait, LostServers.DEFAULT_LIMIT);
-  }
-
-  private VolumePlugin(
+  VolumePlugin(
       TrivetClient client, DriverPaths paths, DriverCore core, Duration wait, Duration lostAfter)
       throws IOException {
     this.client = client;
@@ -84,24 +79,11 @@ public final class VolumePlugin implements AutoCloseable {
    * Resumes or detaches what an earlier driver left, then serves. The cluster need not be up yet.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if another process serves the socket
-   * @param socket where Docker looks: {@code /run/docker/plugins/NAME.sock}
-   * @param root the directory in which volumes are mounted; Docker must see its mounts. It also
-   *     holds the known volume names, so it should survive a reboot
+   * @param paths with the socket where Docker looks, {@code /run/docker/plugins/NAME.sock}, and the
+   *     directory in which volumes are mounted. Docker must see its mounts. It also holds the known
+   *     volume names, so it should survive a reboot
    * @param client of the cluster; closed with the plugin, also when this fails
-   */
-  public static VolumePlugin start(Path socket, Path root, TrivetClient client) throws IOException {
-    return start(new DriverPaths(socket, root), client, false, WAIT);
-  }
-
-  /** As {@link #start}, but first waits until a running driver has handed over its mounts. */
-  public static VolumePlugin takeOver(Path socket, Path root, TrivetClient client)
-      throws IOException {
-    return start(new DriverPaths(socket, root), client, true, WAIT);
-  }
-
-  /**
-   * Either of the two.
-   *
+   * @param takesOver whether to wait until a running driver has handed over its mounts
    * @param lostAfter how long a server of the swarm must be silent to count as lost
    */
   public static VolumePlugin start(
@@ -111,16 +93,11 @@ public final class VolumePlugin implements AutoCloseable {
   }
 
   static VolumePlugin start(
-      DriverPaths given, TrivetClient client, boolean takesOver, Duration wait) throws IOException {
-    return start(given, client, takesOver, wait, LostServers.DEFAULT_LIMIT);
-  }
-
-  private static VolumePlugin start(
       DriverPaths given, TrivetClient client, boolean takesOver, Duration wait, Duration lostAfter)
       throws IOException {
     DriverCore core = null;
     try {
-      Predecessor.displace(given.socket(), takesOver, client);
+      Predecessor.displace(given.socket(), takesOver, client, client.volumes()::list);
       // The mount table has paths without symbolic links.
       DriverPaths paths =
           new DriverPaths(given.socket(), Files.createDirectories(given.mounts()).toRealPath());

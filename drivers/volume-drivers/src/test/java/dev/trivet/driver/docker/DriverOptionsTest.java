@@ -3,9 +3,6 @@ package dev.trivet.driver.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.util.Structs;
-import com.google.protobuf.util.Values;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.VolumeRecord;
@@ -18,8 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class DriverOptionsTest {
   @Test
   void aSharingModeMakesTheVolumeShared() {
-    CreateVolumeRequest request =
-        DriverOptions.of(Structs.of("sharing", Values.of(" Delegated"))).toRequest("v");
+    CreateVolumeRequest request = DriverOptions.of(Map.of("sharing", " Delegated")).toRequest("v");
 
     assertThat(request.getShared()).isTrue();
     assertThat(request.getSharing()).isEqualTo(Sharing.SHARING_DELEGATED);
@@ -48,7 +44,7 @@ final class DriverOptionsTest {
     "mode, 0, mode: 0"
   })
   void aValueReachesTheRequest(String option, String value, String expected) {
-    DriverOptions options = DriverOptions.of(Structs.of(option, Values.of(value)));
+    DriverOptions options = DriverOptions.of(Map.of(option, value));
 
     assertThat(options.toRequest("v").getRoot().toString()).isEqualToIgnoringNewLines(expected);
   }
@@ -67,12 +63,12 @@ final class DriverOptionsTest {
     "mode, 504, write 0504 or 0770"
   })
   void aMalformedValueIsRejected(String option, String value, String message) {
-    assertThatThrownBy(() -> DriverOptions.of(Structs.of(option, Values.of(value))))
+    assertThatThrownBy(() -> DriverOptions.of(Map.of(option, value)))
         .hasMessageContainingAll(option, message);
   }
 
   @Test
   void withoutThemTheRequestSuitsAnOlderCluster() {
-    assertThat(DriverOptions.of(Struct.getDefaultInstance()).toRequest("v").hasRoot()).isFalse();
+    assertThat(DriverOptions.of(Map.of()).toRequest("v").hasRoot()).isFalse();
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.trivet.client.SmallNode;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
@@ -130,7 +131,8 @@ final class KnownVolumesTest {
         new DriverPaths(socket(), directory.resolve("mounts")),
         TrivetClient.connect(List.of(endpoint)),
         false,
-        Duration.ZERO);
+        Duration.ZERO,
+        LostServers.DEFAULT_LIMIT);
   }
 
   private void restartPlugin() throws IOException {

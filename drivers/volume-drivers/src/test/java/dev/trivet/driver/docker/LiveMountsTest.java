@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.google.protobuf.Struct;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.spares.LocalDocker;
 import dev.trivet.driver.docker.spares.Spares;
@@ -89,7 +89,7 @@ final class LiveMountsTest {
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 
-      var _ = driver.answer("/Plugin.Activate", Struct.getDefaultInstance());
+      var _ = driver.answer("/Plugin.Activate", Json.object());
       mounts.unmount("v", "container", in(LONG));
     }
 

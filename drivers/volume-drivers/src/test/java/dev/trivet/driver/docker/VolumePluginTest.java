@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.driver.docker.failover.LostServers;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.errors.ErrorCode;
@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,7 +63,11 @@ final class VolumePluginTest {
 
   private VolumePlugin startPlugin() throws IOException {
     return VolumePlugin.start(
-        new DriverPaths(socket, folder.resolve("mounts")), connect(), false, Duration.ZERO);
+        new DriverPaths(socket, folder.resolve("mounts")),
+        connect(),
+        false,
+        Duration.ZERO,
+        LostServers.DEFAULT_LIMIT);
   }
 
   private TrivetClient connect() {
@@ -128,9 +133,8 @@ final class VolumePluginTest {
 
   @Test
   void theDurabilityOptionReachesTheRequestAndAnUnknownValueIsRejected() throws IOException {
-    Value close = Value.newBuilder().setStringValue("close").build();
-    DriverOptions options =
-        DriverOptions.of(Struct.newBuilder().putFields("durability", close).build());
+
+    DriverOptions options = DriverOptions.of(Map.of("durability", "close"));
     String error =
         engine.error("/VolumeDriver.Create", "{\"Name\":\"v1\",\"Opts\":{\"durability\":\"x\"}}");
 
@@ -150,12 +154,11 @@ final class VolumePluginTest {
 
   @Test
   void theSharedOptionReachesTheRequest() {
-    Value on = Value.newBuilder().setStringValue(" True").build();
 
-    DriverOptions options = DriverOptions.of(Struct.newBuilder().putFields("shared", on).build());
+    DriverOptions options = DriverOptions.of(Map.of("shared", " True"));
 
     assertThat(options.toRequest("v1").getShared()).isTrue();
-    assertThat(DriverOptions.of(Struct.getDefaultInstance()).toRequest("v1").getShared()).isFalse();
+    assertThat(DriverOptions.of(Map.of()).toRequest("v1").getShared()).isFalse();
   }
 
   @Test
@@ -213,7 +216,8 @@ final class VolumePluginTest {
                 (_, _) -> {
                   throw new AssertionError();
                 }),
-            Duration.ZERO);
+            Duration.ZERO,
+            LostServers.DEFAULT_LIMIT);
     try (EngineConnection caller = new EngineConnection(path)) {
       var _ = mounts.mount("v1", "i1", new CallDeadline(Duration.ofMinutes(1)));
 

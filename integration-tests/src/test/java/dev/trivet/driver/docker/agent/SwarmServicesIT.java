@@ -11,6 +11,8 @@ import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.driver.docker.VolumePlugin;
+import dev.trivet.driver.docker.failover.LostServers;
+import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.local.CommandRun;
 import dev.trivet.local.TestClients;
 import dev.trivet.manual.Samples;
@@ -125,7 +127,10 @@ final class SwarmServicesIT {
         TrivetClient client = connect(cluster);
         VolumePlugin plugin =
             VolumePlugin.start(
-                directory.resolve("trivet.sock"), directory.resolve("mounts"), connect(cluster));
+                new DriverPaths(directory.resolve("trivet.sock"), directory.resolve("mounts")),
+                connect(cluster),
+                LostServers.DEFAULT_LIMIT,
+                false);
         ServerWatch _ =
             ServerWatch.start(
                 plugin,

@@ -3,8 +3,6 @@ package dev.trivet.driver.csi.services;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
-import com.google.protobuf.Struct;
-import com.google.protobuf.util.Values;
 import dev.trivet.driver.docker.DriverCore;
 import dev.trivet.driver.docker.DriverOptions;
 import dev.trivet.errors.ErrorCode;
@@ -77,9 +75,7 @@ final class Arguments {
   }
 
   static DriverOptions options(Map<String, String> parameters) {
-    Struct.Builder options = Struct.newBuilder();
-    ownParameters(parameters).forEach((key, value) -> options.putFields(key, Values.of(value)));
-    DriverOptions parsed = DriverOptions.of(options.build());
+    DriverOptions parsed = DriverOptions.of(ownParameters(parameters));
     if (Boolean.TRUE.equals(parsed.spares())) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the option spares is for Docker swarm; on Kubernetes, the driver moves the pods of a lost server");

@@ -48,8 +48,7 @@ final class Rollbacks {
   private List<Service> labelled() {
     try {
       return swarm.isManager()
-          ? swarm.withDocker(
-              docker -> docker.swarm().services(Daemon.filter("label", RollbackTarget.LABEL)))
+          ? swarm.docker().swarm().services(Daemon.filter("label", RollbackTarget.LABEL))
           : List.of();
     } catch (TrivetException _) {
       // A swarm without a leader takes no rollback either.
@@ -58,12 +57,7 @@ final class Rollbacks {
   }
 
   private void complete(Service service, Json spec) {
-    var _ =
-        swarm.withDocker(
-            docker -> {
-              RollbackTarget.complete(docker.swarm(), service, spec);
-              return service;
-            });
+    RollbackTarget.complete(swarm.docker().swarm(), service, spec);
     LOG.info(
         getMarker("Rollbacks.completed"),
         "service {} was rolled back, and returns to its previous settings",

@@ -1,6 +1,7 @@
 package dev.trivet.driver.docker.failover;
 
 import dev.trivet.docker.http.Json;
+import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.SwarmView;
 import dev.trivet.proto.services.Footprint;
@@ -14,39 +15,34 @@ import org.jspecify.annotations.Nullable;
 final class LocalManager implements SwarmManager, AutoCloseable {
   private static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(5);
 
-  private final LostServers servers;
+  private final SwarmApi swarm;
 
   /** Null until the first removal. */
   private @Nullable SwarmControl control;
 
   LocalManager(LostServers servers) {
-    this.servers = servers;
+    this.swarm = servers.docker().swarm();
   }
 
   @Override
   public SwarmNode server(String id) {
-    return servers.withDocker(docker -> docker.swarm().node(id));
+    return swarm.node(id);
   }
 
   @Override
   public SwarmView view(Map<String, Footprint> footprints) {
-    return servers.withDocker(docker -> SwarmView.read(docker.swarm(), footprints));
+    return SwarmView.read(swarm, footprints);
   }
 
   @Override
   public Duration heartbeat() {
-    Duration set = servers.withDocker(docker -> docker.swarm().settings()).heartbeat();
+    Duration set = swarm.settings().heartbeat();
     return set.isZero() ? DEFAULT_HEARTBEAT : set;
   }
 
   @Override
   public void updateServer(String id, Consumer<Json> change) {
-    var _ =
-        servers.withDocker(
-            docker -> {
-              docker.swarm().updateNode(id, change);
-              return id;
-            });
+    swarm.updateNode(id, change);
   }
 
   @Override

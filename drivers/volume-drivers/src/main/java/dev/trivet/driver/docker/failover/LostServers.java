@@ -1,7 +1,6 @@
 package dev.trivet.driver.docker.failover;
 
 import dev.trivet.docker.http.Daemon;
-import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
 import dev.trivet.docker.model.SwarmNode;
@@ -26,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import jdk.net.ExtendedSocketOptions;
@@ -61,7 +59,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
 
   private record Reports(List<SilenceReport> others, long requestedNanos) {}
 
-  private final DaemonAddress docker;
+  private final Path dockerSocket;
   private final Channel cluster;
   private final Duration limit;
   private final LongSupplier nanoTime;
@@ -76,7 +74,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
    * @param limit how long a server must be silent
    */
   public LostServers(Path dockerSocket, Channel cluster, Duration limit, LongSupplier nanoTime) {
-    this.docker = new DaemonAddress.Unix(dockerSocket);
+    this.dockerSocket = dockerSocket;
     this.cluster = cluster;
     this.limit = limit;
     this.nanoTime = nanoTime;
@@ -174,11 +172,9 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
         .getByServiceIdMap();
   }
 
-  /** Sends requests on a connection of their own. Failures are DOCKER_FAILED. */
-  public <T> T withDocker(Function<DockerApi, T> requests) {
-    try (Daemon daemon = new Daemon(docker, DOCKER_TIMEOUT)) {
-      return requests.apply(new DockerApi(daemon));
-    }
+  /** A new client, for one thread. It needs no close. */
+  public DockerApi docker() {
+    return new DockerApi(Daemon.connectingEachTime(dockerSocket, DOCKER_TIMEOUT));
   }
 
   private boolean isSilent(String serverId) {
@@ -191,7 +187,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
       return MANAGER_INTERVAL;
     }
     // This request is expensive, because Docker runs programs for it.
-    DockerInfo.Membership swarm = withDocker(DockerApi::info).swarm();
+    DockerInfo.Membership swarm = docker().info().swarm();
     if (swarm.isManager()) {
       var _ = tryReadServers(swarm.nodeId());
       return MANAGER_INTERVAL;
@@ -202,7 +198,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
 
   private boolean tryReadServers(String ownId) {
     try {
-      List<SwarmNode> servers = withDocker(api -> api.swarm().nodes());
+      List<SwarmNode> servers = docker().swarm().nodes();
       if (servers.stream().noneMatch(server -> server.id().equals(ownId))) {
         return false;
       }

@@ -1,7 +1,6 @@
 package dev.trivet.driver.docker.spares;
 
 import dev.trivet.docker.http.Daemon;
-import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerInfo;
@@ -15,8 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +24,7 @@ public final class LocalDocker {
   /** A manager without a leader keeps a request waiting. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  private final DaemonAddress address;
+  private final Path socket;
 
   /**
    * This server in its swarm.
@@ -40,7 +37,7 @@ public final class LocalDocker {
   record RunningTask(String containerId, String taskId, String serviceId) {}
 
   public LocalDocker(Path socket) {
-    this.address = new DaemonAddress.Unix(socket);
+    this.socket = socket;
   }
 
   /**
@@ -48,8 +45,8 @@ public final class LocalDocker {
    * not rejected, but get no response even to the cheapest request.
    */
   boolean acceptsRequests() {
-    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      var _ = daemon.send("GET", "/_ping", null);
+    try {
+      var _ = Daemon.connectingEachTime(socket, TIMEOUT).send("GET", "/_ping", null);
       return true;
     } catch (TrivetException _) {
       return false;
@@ -62,7 +59,7 @@ public final class LocalDocker {
   }
 
   public Self self() {
-    DockerInfo.Membership swarm = read(DockerApi::info).swarm();
+    DockerInfo.Membership swarm = docker().info().swarm();
     if (swarm.isInactive()) {
       return new Self("", false);
     }
@@ -73,18 +70,16 @@ public final class LocalDocker {
   }
 
   List<Service> services() {
-    return read(docker -> docker.swarm().services());
+    return docker().swarm().services();
   }
 
   /** Changes the service and changes it back, unless it has changed since it was read. */
   void touch(Service service) {
-    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      RollbackTarget.leave(
-          new DockerApi(daemon).swarm(),
-          service.id(),
-          RollbackTarget.of(service),
-          current -> current.spec().document().equals(service.spec().document()));
-    }
+    RollbackTarget.leave(
+        docker().swarm(),
+        service.id(),
+        RollbackTarget.of(service),
+        current -> current.spec().document().equals(service.spec().document()));
   }
 
   /**
@@ -102,13 +97,13 @@ public final class LocalDocker {
   }
 
   @Nullable Service service(String id) {
-    return read(docker -> Optional.ofNullable(docker.swarm().findService(id))).orElse(null);
+    return docker().swarm().findService(id);
   }
 
   /** The service is read last, so that it is not older than any of the tasks. */
   ServiceView view(String serviceId) {
     long requested = System.nanoTime();
-    List<SwarmNode> servers = read(docker -> docker.swarm().nodes());
+    List<SwarmNode> servers = docker().swarm().nodes();
     List<Task> tasks;
     try {
       tasks = tasks("service", serviceId);
@@ -127,11 +122,11 @@ public final class LocalDocker {
    */
   boolean hasStarted(String taskId) {
     String query = "all=1&" + Daemon.filter("label", ContainerSummary.TASK_LABEL + "=" + taskId);
-    return read(docker -> docker.containers(query)).stream().anyMatch(ContainerSummary::hasStarted);
+    return docker().containers(query).stream().anyMatch(ContainerSummary::hasStarted);
   }
 
   List<RunningTask> runningWith(String volume) {
-    return read(docker -> docker.containers(Daemon.filter("volume", volume))).stream()
+    return docker().containers(Daemon.filter("volume", volume)).stream()
         .filter(container -> container.labels().containsKey(ContainerSummary.TASK_LABEL))
         .map(
             container ->
@@ -144,20 +139,15 @@ public final class LocalDocker {
 
   /** Stops a container as swarm does, and waits for it. */
   void stop(String containerId, Duration grace) {
-    try (Daemon daemon = new Daemon(address, grace.plusMinutes(1))) {
-      var _ =
-          daemon.require(
-              "POST", "/containers/%s/stop?t=%d".formatted(containerId, grace.toSeconds()), null);
-    }
+    new DockerApi(Daemon.connectingEachTime(socket, grace.plusMinutes(1)))
+        .change("/containers/%s/stop?t=%d".formatted(containerId, grace.toSeconds()), null);
   }
 
   private List<Task> tasks(String filter, String value) {
-    return read(docker -> docker.swarm().tasks(Daemon.filter(filter, value)));
+    return docker().swarm().tasks(Daemon.filter(filter, value));
   }
 
-  private <T> T read(Function<DockerApi, T> request) {
-    try (Daemon daemon = new Daemon(address, TIMEOUT)) {
-      return request.apply(new DockerApi(daemon));
-    }
+  private DockerApi docker() {
+    return new DockerApi(Daemon.connectingEachTime(socket, TIMEOUT));
   }
 }
