@@ -14,6 +14,7 @@ import dev.trivet.installer.commands.RepositorySetup;
 import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.commands.Upgrade;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -226,7 +227,9 @@ final class LostLogsIT {
             session,
             swarm.stackFiles(),
             new Installation.Request(
-                StandInSwarm.ADDRESSES, "stand-in", true, List.of(), 0, null, false, ""))
+                StandInSwarm.ADDRESSES, "stand-in", true, List.of(), 0, null, false, ""),
+            0,
+            RecoveryFile.getDefaultInstance())
         .run();
   }
 

@@ -11,6 +11,7 @@ import dev.trivet.installer.commands.Maintenance;
 import dev.trivet.installer.commands.Removal;
 import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.commands.Upgrade;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -216,7 +217,9 @@ final class SwarmOperationsIT {
               session,
               swarm.stackFiles(),
               new Installation.Request(
-                  StandInSwarm.ADDRESSES, "stand-in", true, List.of(), 0, null, true, disk))
+                  StandInSwarm.ADDRESSES, "stand-in", true, List.of(), 0, null, true, disk),
+              0,
+              RecoveryFile.getDefaultInstance())
           .run();
     } catch (CancellationException _) {
       swarm.shell("docker service rm trivet-driver_agent");

@@ -25,6 +25,12 @@ public record ServiceEditor(Json json) {
     return json.at("TaskTemplate", "ContainerSpec");
   }
 
+  /** Replaces the whole spec. */
+  public void replaceWith(Json spec) {
+    json.fields().keySet().forEach(json::remove);
+    spec.fields().forEach(json::put);
+  }
+
   public void setImage(String name, String reference) {
     container().put("Image", reference);
     setLabel(Service.IMAGE_LABEL, name);

@@ -75,8 +75,7 @@ public final class RollbackTarget {
         service.id(),
         current -> {
           if (current.spec().document().equals(service.spec().document())) {
-            current.json().fields().keySet().forEach(current.json()::remove);
-            requested.fields().forEach(current.json()::put);
+            current.replaceWith(requested);
           }
         });
   }

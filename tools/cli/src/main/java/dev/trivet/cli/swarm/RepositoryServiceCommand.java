@@ -5,9 +5,7 @@ import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.backup.ServiceCommands;
-import dev.trivet.cli.options.LoginOptions;
 import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.RepositorySetup;
@@ -21,14 +19,13 @@ import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code trivet swarm backup} and {@code trivet swarm standby}. */
-abstract class RepositoryServiceCommand implements Callable<Integer> {
+abstract class RepositoryServiceCommand extends SessionCommand {
   @Option(
       names = "--remove",
       description = "Remove the service and its secrets. The repository stays.")
@@ -36,9 +33,6 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
 
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
 
   private final Kind kind;
 
@@ -64,7 +58,7 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --remove or --recovery-file-only, not both");
     }
     Path file;
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       RepositorySetup setup = new RepositorySetup(session, kind);
       if (removes) {
         setup.remove();
@@ -79,9 +73,9 @@ abstract class RepositoryServiceCommand implements Callable<Integer> {
     if (file != null) {
       json.put("recovery_file", file.toString());
     }
-    output.show(
-        () -> SwarmOptions.message(json),
-        () -> List.of(name),
+    show(
+        json,
+        List.of(name),
         () ->
             output.line(
                 "the service "

@@ -1,16 +1,12 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.NodeAddition;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,7 +19,7 @@ import picocli.CommandLine.Parameters;
       "Checks the server and adds it to the swarm if necessary. No other node restarts. Data moves in the background; 'trivet cluster status' shows the progress.",
       "Example: trivet swarm add-node 10.0.0.4"
     })
-final class SwarmAddNodeCommand implements Callable<Integer> {
+final class SwarmAddNodeCommand extends SessionCommand {
   @Parameters(
       paramLabel = "SERVER",
       description = "The server's address, or its host name in the swarm.")
@@ -35,17 +31,13 @@ final class SwarmAddNodeCommand implements Callable<Integer> {
   @Option(names = "--ca-key", paramLabel = "FILE", description = SwarmRotateCommand.CA_KEY)
   private @Nullable Path caKey;
 
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       String name = new NodeAddition(session).run(server.strip(), zone.strip(), caKey);
-      output.show(
-          () -> SwarmOptions.message(Json.object().put("node", name)),
-          () -> List.of(name),
+      show(
+          Json.object().put("node", name),
+          List.of(name),
           () ->
               output.line(
                   name

@@ -2,8 +2,6 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.archive.DirectoryMirror;
 import dev.trivet.archive.VolumeArchives;
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
@@ -18,7 +16,6 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,7 +30,7 @@ import picocli.CommandLine.Parameters;
       "Run it as root on the server with the data, which it only reads.",
       "Example: trivet swarm adopt /srv/blog"
     })
-final class SwarmAdoptCommand implements Callable<Integer> {
+final class SwarmAdoptCommand extends SessionCommand {
   @Parameters(
       paramLabel = "PATH",
       arity = "0..*",
@@ -101,9 +98,6 @@ final class SwarmAdoptCommand implements Callable<Integer> {
   private boolean isDryRun;
 
   @Mixin private final Confirmation confirmation = new Confirmation();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
 
   @Override
   public Integer call() {
@@ -116,7 +110,7 @@ final class SwarmAdoptCommand implements Callable<Integer> {
             wantsSpares,
             jobs,
             notJobs);
-    try (SwarmSession session = swarm.open(output, login, isDryRun)) {
+    try (SwarmSession session = open(isDryRun)) {
       Adoption.Result result =
           undoes
               ? Adoption.undo(session, request, new Tar(), new Terminal())
@@ -127,8 +121,7 @@ final class SwarmAdoptCommand implements Callable<Integer> {
               .put("stack_file", result.stackFile())
               .put("deploy_command", result.deployCommand())
               .put("way_back", result.wayBack());
-      output.show(
-          () -> SwarmOptions.message(json), () -> List.of(result.stack()), () -> print(result));
+      show(json, List.of(result.stack()), () -> print(result));
       return 0;
     }
   }

@@ -1,16 +1,14 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.Installation;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.stack.StackFiles;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,7 +25,7 @@ import picocli.CommandLine.Parameters;
           + " On a swarm that has Trivet, it adds only what is missing.",
       "Example: trivet swarm install 10.0.0.1 10.0.0.2 10.0.0.3"
     })
-final class SwarmInstallCommand implements Callable<Integer> {
+final class SwarmInstallCommand extends SessionCommand {
   @Parameters(
       paramLabel = "SERVER",
       arity = "0..*",
@@ -50,18 +48,19 @@ final class SwarmInstallCommand implements Callable<Integer> {
       description = "Check the servers and print the changes without making them.")
   private boolean isDryRun;
 
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
   @Override
   public Integer call() {
     if (stackDirectory != null) {
       ContainerFiles.requirePersistent(stackDirectory);
     }
     Installation.Request request = install.request(servers, stackDirectory);
-    try (SwarmSession session = swarm.open(output, login, isDryRun)) {
-      new Installation(session, StackFiles.shipped(), request, install.s3Port())
+    try (SwarmSession session = open(isDryRun)) {
+      new Installation(
+              session,
+              StackFiles.shipped(),
+              request,
+              install.s3Port(),
+              RecoveryFile.getDefaultInstance())
           .run()
           .ifPresentOrElse(
               result -> print(result, Deployment.read(session.swarm()).s3Port()),
@@ -85,10 +84,7 @@ final class SwarmInstallCommand implements Callable<Integer> {
     if (result.s3() != null) {
       json.put("s3_variables", result.s3());
     }
-    output.show(
-        () -> SwarmOptions.message(json),
-        result::endpoints,
-        () -> printNextSteps(result, usedS3Port));
+    show(json, result.endpoints(), () -> printNextSteps(result, usedS3Port));
   }
 
   private void printNextSteps(Installation.Result result, int usedS3Port) {

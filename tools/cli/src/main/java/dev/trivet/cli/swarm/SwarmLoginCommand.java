@@ -1,12 +1,8 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.installer.commands.ManagerLogin;
 import dev.trivet.installer.deployment.SwarmSession;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "login",
@@ -17,14 +13,10 @@ import picocli.CommandLine.Mixin;
           + " the installed trivet command runs it by itself.",
       "Example: trivet swarm login"
     })
-final class SwarmLoginCommand implements Callable<Integer> {
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
+final class SwarmLoginCommand extends SessionCommand {
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       output.place("wrote ", ManagerLogin.run(session));
       return 0;
     }

@@ -1,12 +1,8 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.installer.commands.Maintenance;
 import dev.trivet.installer.deployment.SwarmSession;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,20 +22,16 @@ final class SwarmMaintenanceCommand {
         "Exits with 7 if the other servers cannot do without it.",
         "Example: trivet swarm maintenance start 10.0.0.2"
       })
-  static final class Start implements Callable<Integer> {
+  static final class Start extends SessionCommand {
     @Parameters(paramLabel = "SERVER", description = SERVER)
     private String server = "";
 
     @Option(names = "--dry-run", description = "Only check, and move nothing.")
     private boolean isDryRun;
 
-    @Mixin private final SwarmOptions swarm = new SwarmOptions();
-    @Mixin private final LoginOptions login = new LoginOptions();
-    @Mixin private final Output output = new Output();
-
     @Override
     public Integer call() {
-      try (SwarmSession session = swarm.open(output, login, isDryRun)) {
+      try (SwarmSession session = open(isDryRun)) {
         Maintenance maintenance = new Maintenance(session, server);
         maintenance.start();
         output.done(
@@ -55,17 +47,13 @@ final class SwarmMaintenanceCommand {
       name = "end",
       description = "Bring a server back, and wait until the cluster is healthy.",
       footer = "Example: trivet swarm maintenance end 10.0.0.2")
-  static final class End implements Callable<Integer> {
+  static final class End extends SessionCommand {
     @Parameters(paramLabel = "SERVER", description = SERVER)
     private String server = "";
 
-    @Mixin private final SwarmOptions swarm = new SwarmOptions();
-    @Mixin private final LoginOptions login = new LoginOptions();
-    @Mixin private final Output output = new Output();
-
     @Override
     public Integer call() {
-      try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+      try (SwarmSession session = open(/* isDryRun= */ false)) {
         Maintenance maintenance = new Maintenance(session, server);
         maintenance.end();
         output.done(maintenance.server() + " is back, and the cluster is healthy");

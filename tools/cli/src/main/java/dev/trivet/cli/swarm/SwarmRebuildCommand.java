@@ -1,8 +1,6 @@
 package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.backup.RevisionBump;
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.Installation;
 import dev.trivet.installer.deployment.SwarmSession;
@@ -10,7 +8,6 @@ import dev.trivet.installer.stack.StackFiles;
 import dev.trivet.proto.definitions.RecoveryFile;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -26,7 +23,7 @@ import picocli.CommandLine.Parameters;
           + " the same server.",
       "Example: trivet swarm rebuild trivet-recovery.json 10.0.0.1 10.0.0.2 10.0.0.3"
     })
-final class SwarmRebuildCommand implements Callable<Integer> {
+final class SwarmRebuildCommand extends SessionCommand {
   @Parameters(
       index = "0",
       paramLabel = "FILE",
@@ -50,16 +47,13 @@ final class SwarmRebuildCommand implements Callable<Integer> {
 
   @Mixin private final RevisionBump bump = new RevisionBump();
   @Mixin private final InstallOptions install = new InstallOptions();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
 
   @Override
   public Integer call() {
     long revisionBump = bump.count();
     RecoveryFile file = RecoveryFiles.read(path);
     Installation.Request request = install.request(servers, null);
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       Rebuild rebuild =
           new Rebuild(
               session,
@@ -78,10 +72,7 @@ final class SwarmRebuildCommand implements Callable<Integer> {
               .put("services", result.services())
               .put("endpoints", installed.endpoints())
               .put("settings", installed.settings());
-      output.show(
-          () -> SwarmOptions.message(json),
-          () -> List.of(result.backupId()),
-          () -> print(installed, result));
+      show(json, List.of(result.backupId()), () -> print(installed, result));
       return 0;
     }
   }

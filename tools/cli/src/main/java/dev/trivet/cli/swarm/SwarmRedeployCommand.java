@@ -1,14 +1,11 @@
 package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.backup.ServiceBackups;
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.restore.Redeployment;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,7 +19,7 @@ import picocli.CommandLine.Parameters;
       "Restore the data first. The command names what is missing.",
       "Example: trivet swarm redeploy blog"
     })
-final class SwarmRedeployCommand implements Callable<Integer> {
+final class SwarmRedeployCommand extends SessionCommand {
   @Parameters(
       paramLabel = "NAME",
       arity = "0..*",
@@ -37,14 +34,11 @@ final class SwarmRedeployCommand implements Callable<Integer> {
 
   @Mixin private final Confirmation confirmation = new Confirmation();
   @Mixin private final SwarmRepository repository = new SwarmRepository();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
 
   @Override
   public Integer call() {
     List<String> names = SwarmOptions.words(given);
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false);
+    try (SwarmSession session = open(/* isDryRun= */ false);
         ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
       ServiceBackups.Stacks stacks =
           repository.use(session, cluster, output, backups -> backups.stacks(backup, names));
@@ -52,11 +46,9 @@ final class SwarmRedeployCommand implements Callable<Integer> {
       List<String> created =
           new Redeployment(session.manager(), session.progress(), stacks.swarm())
               .run(names, stacks.unrestoredIn(cluster.client()), confirmation::require);
-      output.show(
-          () ->
-              SwarmOptions.message(
-                  Json.object().put("backup_id", stacks.id()).put("services", created)),
-          () -> created,
+      show(
+          Json.object().put("backup_id", stacks.id()).put("services", created),
+          created,
           () ->
               output.line(
                   created.isEmpty()

@@ -1,16 +1,12 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.ServerReplacement;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,7 +19,7 @@ import picocli.CommandLine.Parameters;
       "Removes the lost server from the swarm and adds the new one. The other nodes must be healthy.",
       "Example: trivet swarm replace-server n2 10.0.0.4"
     })
-final class SwarmReplaceCommand implements Callable<Integer> {
+final class SwarmReplaceCommand extends SessionCommand {
   @Parameters(index = "0", paramLabel = "NODE", description = "The node's name, such as n2.")
   private String node = "";
 
@@ -38,18 +34,14 @@ final class SwarmReplaceCommand implements Callable<Integer> {
   @Option(names = "--ca-key", paramLabel = "FILE", description = SwarmRotateCommand.CA_KEY)
   private @Nullable Path caKey;
 
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       String endpoints = new ServerReplacement(session, node).run(server, caKey);
       List<String> each = List.of(endpoints.split(",", -1));
-      output.show(
-          () -> SwarmOptions.message(Json.object().put("endpoints", each)),
-          () -> each,
+      show(
+          Json.object().put("endpoints", each),
+          each,
           () -> output.line("the cluster is healthy; its endpoints are " + endpoints));
       return 0;
     }

@@ -1,7 +1,5 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClusterConnection;
@@ -11,7 +9,6 @@ import dev.trivet.proto.log.VolumeRecord;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -23,7 +20,7 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     description = "Put earlier data under a service or stack. Its present state goes to the trash.",
     footer = "Example: trivet swarm restore blog --backup latest")
-final class SwarmRestoreCommand implements Callable<Integer> {
+final class SwarmRestoreCommand extends SessionCommand {
   @Parameters(paramLabel = "NAME", description = "A service or a stack.")
   private String target = "";
 
@@ -44,9 +41,6 @@ final class SwarmRestoreCommand implements Callable<Integer> {
 
   @Mixin private final Confirmation confirmation = new Confirmation();
   @Mixin private final SwarmRepository repository = new SwarmRepository();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
 
   @Override
   public Integer call() {
@@ -59,10 +53,10 @@ final class SwarmRestoreCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--path needs --backup; 'trivet volume files cp' copies from a snapshot");
     }
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false);
+    try (SwarmSession session = open(/* isDryRun= */ false);
         ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
       if (backup.isBlank()) {
-        show(restore(session, cluster, localSource()));
+        report(restore(session, cluster, localSource()));
         return 0;
       }
       return repository.use(
@@ -70,7 +64,7 @@ final class SwarmRestoreCommand implements Callable<Integer> {
           cluster,
           output,
           backups -> {
-            show(
+            report(
                 restore(
                     session, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
             backups.requireNoLostFiles();
@@ -79,14 +73,14 @@ final class SwarmRestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void show(ServiceRestore.Result result) {
+  private void report(ServiceRestore.Result result) {
     Json json =
         Json.object()
             .put("source", result.source())
             .put("volumes", result.volumes())
             .put("services", result.services())
             .put("trashed", result.trashed().stream().map(VolumeRecord::getName).toList());
-    output.show(() -> SwarmOptions.message(json), result::volumes, () -> print(result));
+    show(json, result.volumes(), () -> print(result));
   }
 
   private ServiceRestore.Source localSource() {

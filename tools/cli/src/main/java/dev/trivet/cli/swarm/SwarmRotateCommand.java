@@ -1,17 +1,13 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.CertificateRotation;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -22,7 +18,7 @@ import picocli.CommandLine.Option;
       "The CA stays the same, so clients and mounted volumes keep working.",
       "Example: trivet swarm rotate-certs --cert-name s3.example.com"
     })
-final class SwarmRotateCommand implements Callable<Integer> {
+final class SwarmRotateCommand extends SessionCommand {
   static final String CA_KEY = "The CA's private key (PEM), if you made the certificates yourself.";
 
   @Option(
@@ -34,17 +30,13 @@ final class SwarmRotateCommand implements Callable<Integer> {
   @Option(names = "--ca-key", paramLabel = "FILE", description = CA_KEY)
   private @Nullable Path caKey;
 
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       Instant expiry = CertificateRotation.run(session, SwarmOptions.words(names), caKey);
-      output.show(
-          () -> SwarmOptions.message(Json.object().put("certificate_expiry", expiry)),
-          () -> List.of(expiry.toString()),
+      show(
+          Json.object().put("certificate_expiry", expiry),
+          List.of(expiry.toString()),
           () -> output.line("the new certificate is valid until " + expiry));
       return 0;
     }

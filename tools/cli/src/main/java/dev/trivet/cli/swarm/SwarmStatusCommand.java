@@ -1,7 +1,5 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
@@ -9,9 +7,7 @@ import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.proto.services.ServicesCheck;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 @Command(
     name = "status",
@@ -22,25 +18,19 @@ import picocli.CommandLine.Mixin;
       "Exits with 7 if there is a problem. -o value prints healthy or unhealthy.",
       "Example: trivet swarm status"
     })
-final class SwarmStatusCommand implements Callable<Integer> {
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
+final class SwarmStatusCommand extends SessionCommand {
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       ServicesCheck.Builder found = ServicesCheck.newBuilder();
       StatusReport report = StatusReport.collect(session, found::mergeFrom);
       ServicesCheck services = found.build();
       boolean isHealthy = report.problems().isEmpty();
-      output.show(
-          () ->
-              SwarmOptions.message(
-                  json(report)
-                      .put("services", ServicesOutput.json(services))
-                      .put("evictions", ServicesOutput.evictions(services))),
-          () -> List.of(isHealthy ? "healthy" : "unhealthy"),
+      show(
+          json(report)
+              .put("services", ServicesOutput.json(services))
+              .put("evictions", ServicesOutput.evictions(services)),
+          List.of(isHealthy ? "healthy" : "unhealthy"),
           () -> {
             print(report);
             ServicesOutput.print(services, output);

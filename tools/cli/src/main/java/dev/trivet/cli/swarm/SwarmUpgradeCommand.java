@@ -1,14 +1,10 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.Upgrade;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -21,7 +17,7 @@ import picocli.CommandLine.Option;
           + " Its last step, finalizing, cannot be undone.",
       "Example: trivet swarm upgrade --image trivet:0.7.0"
     })
-final class SwarmUpgradeCommand implements Callable<Integer> {
+final class SwarmUpgradeCommand extends SessionCommand {
   static final String IMAGE =
       "An image on the manager, or in a registry if the name has a slash (default: the image that"
           + " this command runs in, or trivet:0.7.0).";
@@ -34,17 +30,13 @@ final class SwarmUpgradeCommand implements Callable<Integer> {
       description = "Leave new features off, so that you can go back to the old image.")
   private boolean skipsFinalizing;
 
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final LoginOptions login = new LoginOptions();
-  @Mixin private final Output output = new Output();
-
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, login, /* isDryRun= */ false)) {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       int level = Upgrade.run(session, image, !skipsFinalizing);
-      output.show(
-          () -> SwarmOptions.message(Json.object().put("feature_level", level)),
-          () -> List.of(Integer.toString(level)),
+      show(
+          Json.object().put("feature_level", level),
+          List.of(Integer.toString(level)),
           () ->
               output.line(
                   "upgraded; the feature level is "

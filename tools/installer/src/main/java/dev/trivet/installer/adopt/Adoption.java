@@ -11,7 +11,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.compose.ComposeProject;
 import dev.trivet.installer.deployment.ClusterConnection;
-import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
@@ -116,7 +115,7 @@ public final class Adoption {
               .run(
                   user,
                   steps -> {
-                    try (ClusterConnection cluster = connect(session, deployment);
+                    try (ClusterConnection cluster = new ClusterConnection(session, deployment);
                         NewVolumes volumes =
                             new NewVolumes(cluster.client(), archives, session.progress())) {
                       var _ = cluster.logIn();
@@ -191,7 +190,7 @@ public final class Adoption {
     List<Container> stopped = old.toStop(plan, containers);
     present(plan, containers, stopped, user);
     presentCopy(plan, archives, user::show);
-    try (ClusterConnection cluster = connect(session, deployment);
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment);
         NewVolumes volumes = new NewVolumes(cluster.client(), archives, progress)) {
       String owner = cluster.logIn() ? driverUser() : "";
       AdoptionState checkpoint = claimVolumes(plan, earlier, jobs, volumes);
@@ -211,11 +210,6 @@ public final class Adoption {
       }
     }
     return result;
-  }
-
-  private static ClusterConnection connect(SwarmSession session, Deployment deployment) {
-    return new ClusterConnection(
-        session, deployment.hosts(), Credentials.read(session, deployment));
   }
 
   /** Returns the document that swarm has accepted. */
@@ -383,7 +377,7 @@ public final class Adoption {
   }
 
   private boolean hasOneWriter(String name) {
-    try (ClusterConnection cluster = connect(session, deployment)) {
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       var _ = cluster.logIn();
       var volume = cluster.client().volumes().get(name);
       return !volume.getShared() && !volume.getSpares();

@@ -203,13 +203,6 @@ final class AdoptionUndo {
       var _ = session.swarm().create(spec);
       return;
     }
-    session
-        .swarm()
-        .update(
-            name,
-            service -> {
-              service.json().fields().keySet().forEach(service.json()::remove);
-              spec.fields().forEach(service.json()::put);
-            });
+    session.swarm().update(name, service -> service.replaceWith(spec));
   }
 }

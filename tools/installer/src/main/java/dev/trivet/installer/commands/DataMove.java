@@ -5,7 +5,6 @@ import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
-import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.DataDirectory;
 import dev.trivet.installer.deployment.DataDisk;
 import dev.trivet.installer.deployment.Deployment;
@@ -55,8 +54,7 @@ public final class DataMove {
     DataDisk disk = new DataDisk(session, serverIn(deployment), Image.of(service), target);
     HelperTask.removeAbandoned(session);
     boolean exists = disk.inspect() != DataDisk.Content.ABSENT;
-    try (ClusterConnection cluster =
-        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment))) {
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
       if (!hasBegun) {

@@ -80,16 +80,11 @@ public final class Installation {
   private final int wantedS3Port;
   private final RecoveryFile predecessor;
 
-  public Installation(SwarmSession session, StackFiles files, Request request) {
-    this(session, files, request, 0);
-  }
-
-  /** With a port for S3, which is 0 for the default. */
-  public Installation(SwarmSession session, StackFiles files, Request request, int s3Port) {
-    this(session, files, request, s3Port, RecoveryFile.getDefaultInstance());
-  }
-
-  /** A new cluster gets the secret and the CA of the file, as far as it has them. */
+  /**
+   * A new cluster gets the secret and the CA of the file, as far as it has them.
+   *
+   * @param s3Port 0 for the default
+   */
   public Installation(
       SwarmSession session,
       StackFiles files,

@@ -7,7 +7,6 @@ import dev.trivet.docker.model.Task;
 import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClusterConnection;
-import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Drivers;
 import dev.trivet.installer.deployment.Members;
@@ -70,7 +69,7 @@ public final class Maintenance {
    */
   public void start() {
     requireNone(swarmProblems(deployment, node));
-    try (ClusterConnection cluster = connect()) {
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       new Nodes(session, cluster).awaitLogin();
       requireSpare(cluster);
       moveLeadership(cluster);
@@ -94,7 +93,7 @@ public final class Maintenance {
           SwarmNode now = new SwarmSetup(session).nodeOf(server);
           return now.isUsable() ? List.of() : List.of("it is '" + now.state() + "'");
         });
-    try (ClusterConnection cluster = connect()) {
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       Nodes nodes = new Nodes(session, cluster);
       deployment.numberOn(node).ifPresent(nodes::awaitRunning);
       nodes.awaitLogin();
@@ -261,10 +260,5 @@ public final class Maintenance {
 
   private void setAvailability(String availability) {
     session.swarm().updateNode(node.id(), spec -> spec.put("Availability", availability));
-  }
-
-  private ClusterConnection connect() {
-    return new ClusterConnection(
-        session, deployment.hosts(), Credentials.read(session, deployment));
   }
 }

@@ -90,10 +90,7 @@ public final class NodeAddition {
   static int numberFor(Server server, Deployment deployment, ClusterStatusResponse status) {
     ServedLevel.require(status.getFeatureLevel());
     SwarmNode node = server.node();
-    if (node != null && !node.isUsable()) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
-    }
+    server.requireUsable();
     for (int number : deployment.numbers()) {
       List<String> labelled = deployment.labelled(number).stream().map(SwarmNode::id).toList();
       if (deployment.host(number).equals(server.address()) || labelled.contains(server.id())) {

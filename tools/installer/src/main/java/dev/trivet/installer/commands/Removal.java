@@ -160,7 +160,7 @@ public final class Removal {
               .services(filter)
               .forEach(service -> session.manager().delete("/services/" + service.id()));
           progress.await("its containers are gone", () -> removeStopped(filter, daemons));
-          progress.await(
+          progress.retry(
               "its networks and configs are gone",
               () -> {
                 session
@@ -171,7 +171,6 @@ public final class Removal {
                     .swarm()
                     .configs(filter)
                     .forEach(config -> session.manager().delete("/configs/" + config.id()));
-                return List.of();
               });
         });
   }

@@ -7,7 +7,6 @@ import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
-import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.HelperTask;
 import dev.trivet.installer.deployment.Nodes;
@@ -93,8 +92,7 @@ public final class RepositorySetup {
 
   private ClusterConnection connect() {
     HelperTask.removeAbandoned(session);
-    return new ClusterConnection(
-        session, deployment.hosts(), Credentials.read(session, deployment));
+    return new ClusterConnection(session, deployment);
   }
 
   /** Returns the user's new password. */

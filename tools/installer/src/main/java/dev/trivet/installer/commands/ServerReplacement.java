@@ -134,10 +134,7 @@ public final class ServerReplacement {
                 .formatted(server, Deployment.memberName(other)));
       }
     }
-    if (node != null && !node.isUsable()) {
-      throw ErrorCode.CHECK_FAILED.exception(
-          "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
-    }
+    server.requireUsable();
   }
 
   private void place(

@@ -5,7 +5,6 @@ import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
-import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Drivers;
 import dev.trivet.installer.deployment.HelperTask;
@@ -46,9 +45,8 @@ public final class Upgrade {
             session.manager(),
             imageName.isBlank() && Image.isWrapped() ? deployedName(deployment) : imageName);
     Image previous = previous(deployment, next);
-    Credentials credentials = Credentials.read(session, deployment);
-    try (ClusterConnection cluster =
-        new ClusterConnection(session, deployment.hosts(), credentials)) {
+
+    try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       Nodes nodes = new Nodes(session, cluster);
       nodes.awaitLogin();
       ClusterStatusResponse status = cluster.status();

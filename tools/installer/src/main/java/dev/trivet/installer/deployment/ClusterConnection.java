@@ -49,11 +49,14 @@ public final class ClusterConnection implements AutoCloseable {
     Optional.ofNullable(session.options().login()).ifPresent(logins::add);
   }
 
+  /** For all nodes of a deployment, with the credentials in its swarm. */
+  public ClusterConnection(SwarmSession session, Deployment deployment) {
+    this(session, deployment.hosts(), Credentials.read(session, deployment));
+  }
+
   /** Connects to the cluster of the session's swarm, as root. */
   public static ClusterConnection loggedIn(SwarmSession session) {
-    Deployment deployment = Deployment.require(session);
-    ClusterConnection cluster =
-        new ClusterConnection(session, deployment.hosts(), Credentials.read(session, deployment));
+    ClusterConnection cluster = new ClusterConnection(session, Deployment.require(session));
     try {
       var _ = cluster.logIn();
       return cluster;

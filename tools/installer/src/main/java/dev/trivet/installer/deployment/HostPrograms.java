@@ -14,9 +14,7 @@ public final class HostPrograms {
       set -e
       b=/bin/busybox
       copy() {
-        from=/opt/trivet/deploy/host/$1
-        [ -f $from ] || { echo "the image is too old to have $1"; exit 1; }
-        $b cp $from $2/.$1.new
+        $b cp /opt/trivet/deploy/host/$1 $2/.$1.new
         $b chmod 755 $2/.$1.new
         $b sync $2/.$1.new
         $b mv $2/.$1.new $2/$1
@@ -156,7 +154,6 @@ public final class HostPrograms {
         firewallScript(
             """
         [ -e /host/etc/trivet/firewall.state ] || exit 0
-        watches /opt/trivet/deploy/host || exit 0
         closes_ports || ! $b grep -q '^port ' /host/etc/trivet/firewall.state || exit 0
         """,
             "update");
@@ -171,20 +168,14 @@ public final class HostPrograms {
     }
   }
 
-  /**
-   * The server's own iptables must write the rules, because it also does so at boot. A script
-   * without the watcher never replaces one with it, whose unit would then fail.
-   */
+  /** The server's own iptables must write the rules, because it also does so at boot. */
   private static HostScript firewallScript(String preconditions, String arguments) {
     return new HostScript(
         PRELUDE
             + """
-        watches() { $b grep -qs 'trivet-firewall watch' $1/trivet-firewall; }
         closes_ports() { $b grep -qs close-ports /opt/trivet/deploy/host/trivet-firewall; }
         %s
-        if watches /opt/trivet/deploy/host || ! watches /host/usr/local/sbin; then
-          copy trivet-firewall /host/usr/local/sbin
-        fi
+        copy trivet-firewall /host/usr/local/sbin
         $b chroot /host /usr/local/sbin/trivet-firewall %s
         """
                 .formatted(preconditions, arguments),

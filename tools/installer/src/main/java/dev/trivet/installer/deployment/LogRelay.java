@@ -153,12 +153,9 @@ final class LogRelay implements AutoCloseable {
   @Override
   public void close() {
     try {
-      steps.await(
+      steps.retry(
           "the helpers' network is removed",
-          () -> {
-            session.manager().delete("/networks/" + network);
-            return List.of();
-          });
+          () -> session.manager().delete("/networks/" + network));
     } catch (TrivetException e) {
       steps.say("warning: " + e.getMessage());
     }

@@ -28,14 +28,7 @@ public final class Nodes {
   }
 
   public void awaitLogin() {
-    session
-        .progress()
-        .await(
-            "the cluster responds",
-            () -> {
-              var _ = cluster.logIn();
-              return List.of();
-            });
+    session.progress().retry("the cluster responds", cluster::logIn);
   }
 
   /** Like {@link #awaitLogin}, for nodes that are starting and may fail to. */

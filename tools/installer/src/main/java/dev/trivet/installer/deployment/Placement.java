@@ -28,10 +28,7 @@ public final class Placement {
     for (Server server :
         Stream.concat(named.stream(), deployment.usableServers().stream()).toList()) {
       SwarmNode node = server.node();
-      if (node != null && !node.isUsable()) {
-        throw ErrorCode.CHECK_FAILED.exception(
-            "%s is '%s' in the swarm; it must be ready and active".formatted(server, node.state()));
-      }
+      server.requireUsable();
       if ((node == null || !node.label(Deployment.LABEL).matches(Deployment.NUMBER))
           && free.stream().noneMatch(other -> isSame(other, server))) {
         free.add(server);

@@ -9,7 +9,6 @@ import dev.trivet.installer.stack.StackFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -62,7 +61,7 @@ public final class Stacks {
       // Waits out a network of the same name that is still being removed from this server.
       session
           .progress()
-          .await(
+          .retry(
               "the network " + network.text("Name") + " exists",
               () -> {
                 if (!session
@@ -71,7 +70,6 @@ public final class Stacks {
                     .isOk()) {
                   session.manager().post("/networks/create", network);
                 }
-                return List.of();
               });
     }
     Map<String, String> ids = session.swarm().configIds();

@@ -100,6 +100,16 @@ public final class Steps {
     }
   }
 
+  /** Repeats an attempt while the daemon or the cluster fails it, as {@link #await} does. */
+  public void retry(String goal, Runnable attempt) {
+    await(
+        goal,
+        () -> {
+          attempt.run();
+          return List.of();
+        });
+  }
+
   private static List<String> poll(Supplier<List<String>> obstacles) {
     try {
       return obstacles.get();

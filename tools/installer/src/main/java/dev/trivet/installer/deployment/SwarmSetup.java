@@ -158,12 +158,9 @@ public final class SwarmSetup {
               }
               session
                   .progress()
-                  .await(
+                  .retry(
                       "the swarm has demoted it",
-                      () -> {
-                        session.manager().delete("/nodes/" + node.id() + "?force=1");
-                        return List.of();
-                      });
+                      () -> session.manager().delete("/nodes/" + node.id() + "?force=1"));
             });
   }
 }

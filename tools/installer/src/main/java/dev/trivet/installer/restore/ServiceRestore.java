@@ -338,12 +338,9 @@ public final class ServiceRestore {
   private void release() {
     for (Service service : users) {
       progress.say("start " + service.name());
-      progress.await(
+      progress.retry(
           service.name() + " has its replicas back",
-          () -> {
-            ServiceSuspension.release(swarm, service);
-            return List.of();
-          });
+          () -> ServiceSuspension.release(swarm, service));
     }
   }
 

@@ -1,21 +1,19 @@
 package dev.trivet.installer.stack;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonPrimitive;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.compose.YamlText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
 
 /**
@@ -79,9 +77,7 @@ public record StackFiles(Path directory) {
 
   private Stack load(String name, String file, boolean isSecure, Map<String, String> variables) {
     try {
-      Object yaml =
-          new Yaml(new SafeConstructor(new LoaderOptions()))
-              .load(adapted(file, isSecure, variables));
+      Json yaml = YamlText.parseWithNumbers(adapted(file, isSecure, variables));
       return new Stack(name, substitute(yaml, variables));
     } catch (YAMLException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(file + " is not valid YAML: " + e.getMessage(), e);
@@ -96,21 +92,17 @@ public record StackFiles(Path directory) {
     }
   }
 
-  private static Json substitute(@Nullable Object yaml, Map<String, String> variables) {
-    return switch (yaml) {
-      case String text ->
+  private static Json substitute(Json yaml, Map<String, String> variables) {
+    yaml.fields().forEach((key, value) -> yaml.put(key, substitute(value, variables)));
+    return switch (yaml.element()) {
+      case JsonPrimitive text when text.isString() ->
           Json.of(
               VARIABLE
-                  .matcher(text)
+                  .matcher(yaml.text())
                   .replaceAll(found -> Matcher.quoteReplacement(valueOf(found, variables))));
-      case List<?> items ->
-          Json.of(items.stream().map(item -> substitute(item, variables)).toList());
-      case Map<?, ?> map -> {
-        Json object = Json.object();
-        map.forEach((key, value) -> object.put(String.valueOf(key), substitute(value, variables)));
-        yield object;
-      }
-      case null, default -> Json.of(yaml);
+      case JsonArray _ ->
+          Json.of(yaml.list().stream().map(item -> substitute(item, variables)).toList());
+      default -> yaml;
     };
   }
 
