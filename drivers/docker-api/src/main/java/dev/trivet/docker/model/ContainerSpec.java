@@ -1,6 +1,6 @@
 package dev.trivet.docker.model;
 
-import com.google.gson.JsonNull;
+import dev.trivet.docker.http.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ public record ContainerSpec(
           List.of(),
           List.of(),
           null,
-          new Document(JsonNull.INSTANCE));
+          Document.of("container spec", Json.of(null)));
 
   /**
    * A secret or a config that the container uses.
@@ -45,7 +45,7 @@ public record ContainerSpec(
    * @param file its name in the container; empty for a config that only the runtime reads
    */
   public record FileReference(String name, String id, String file) {
-    static FileReference parse(String kind, Fields reference) {
+    static FileReference parse(String kind, Document reference) {
       return new FileReference(
           reference.text(kind + "Name"),
           reference.textOrEmpty(kind + "ID"),
@@ -53,7 +53,7 @@ public record ContainerSpec(
     }
   }
 
-  static ContainerSpec parse(Fields spec) {
+  static ContainerSpec parse(Document spec) {
     return new ContainerSpec(
         spec.text("Image"),
         spec.texts("Args"),
@@ -64,7 +64,7 @@ public record ContainerSpec(
         spec.list(config -> FileReference.parse("Config", config), "Configs"),
         spec.texts("Healthcheck", "Test"),
         spec.has("StopGracePeriod") ? Duration.ofNanos(spec.number("StopGracePeriod")) : null,
-        spec.document());
+        spec);
   }
 
   /**

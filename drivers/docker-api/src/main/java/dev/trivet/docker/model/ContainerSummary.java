@@ -22,7 +22,7 @@ public record ContainerSummary(
   public static final String SERVICE_NAME_LABEL = "com.docker.swarm.service.name";
 
   public static ContainerSummary parse(Json json) {
-    Fields container = Fields.of("container", json);
+    Document container = Document.of("container", json);
     return new ContainerSummary(
         container.text("Id"),
         container.texts("Names"),

@@ -55,7 +55,7 @@ public final class DockerApi {
 
   /** Such as 1.24; empty if the daemon does not say. */
   public String oldestApiVersion() {
-    return Fields.of("version", get("/version")).textOrEmpty("MinAPIVersion");
+    return Document.of("version", get("/version")).textOrEmpty("MinAPIVersion");
   }
 
   public DockerInfo info() {
@@ -82,28 +82,29 @@ public final class DockerApi {
 
   /** The id of its first process on the server; zero unless it runs. */
   public long pidOf(String container) {
-    return Fields.of("container", get("/containers/" + container + "/json")).number("State", "Pid");
+    return Document.of("container", get("/containers/" + container + "/json"))
+        .number("State", "Pid");
   }
 
   /** Returns its id. */
   public String createContainer(Json request) {
-    return Fields.of("new container", post("/containers/create", request)).text("Id");
+    return Document.of("new container", post("/containers/create", request)).text("Id");
   }
 
   /** Waits until the container has ended, and returns its exit code. */
   public long awaitExit(String container) {
-    return Fields.of("ended container", post("/containers/" + container + "/wait", null))
+    return Document.of("ended container", post("/containers/" + container + "/wait", null))
         .number("StatusCode");
   }
 
   /** Prepares a command in a running container, and returns its id. */
   public String createExec(String container, Json request) {
-    return Fields.of("new exec", post("/containers/" + container + "/exec", request)).text("Id");
+    return Document.of("new exec", post("/containers/" + container + "/exec", request)).text("Id");
   }
 
   /** Empty while Docker has not seen the command end. */
   public OptionalLong exitCodeOf(String execId) {
-    Fields exec = Fields.of("exec", get("/exec/" + execId + "/json"));
+    Document exec = Document.of("exec", get("/exec/" + execId + "/json"));
     return exec.has("ExitCode") ? OptionalLong.of(exec.number("ExitCode")) : OptionalLong.empty();
   }
 
@@ -115,7 +116,7 @@ public final class DockerApi {
   /** Asks no plugin. */
   public List<LocalVolume> localVolumes() {
     Json listing = get(withQuery("/volumes", Daemon.filter("driver", LocalVolume.DRIVER)));
-    return Fields.of("list of volumes", listing).list(LocalVolume::parse, "Volumes");
+    return Document.of("list of volumes", listing).list(LocalVolume::parse, "Volumes");
   }
 
   public @Nullable DockerVolume findVolume(String name) {
@@ -156,7 +157,7 @@ public final class DockerApi {
 
   /** Returns its id. */
   public String createNetwork(Json request) {
-    return Fields.of("new network", post("/networks/create", request)).text("Id");
+    return Document.of("new network", post("/networks/create", request)).text("Id");
   }
 
   public @Nullable DockerPlugin findPlugin(String name) {

@@ -45,7 +45,7 @@ public record DockerContainer(
       long exitCode,
       Instant startedAt,
       boolean isUnhealthy) {
-    static State parse(Fields state) {
+    static State parse(Document state) {
       return new State(
           state.text("Status"),
           state.flag("Running"),
@@ -66,7 +66,7 @@ public record DockerContainer(
   }
 
   public static DockerContainer parse(Json json) {
-    Fields container = Fields.of("container", json);
+    Document container = Document.of("container", json);
     return new DockerContainer(
         container.text("Id"),
         container.text("Name").replaceFirst("^/", ""),

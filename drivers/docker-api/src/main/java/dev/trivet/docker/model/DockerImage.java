@@ -27,7 +27,7 @@ public record DockerImage(
    */
   public record Summary(String id, List<String> tags, List<String> digests) {
     public static Summary parse(Json json) {
-      Fields image = Fields.of("image", json);
+      Document image = Document.of("image", json);
       return new Summary(
           image.text("Id"), named(image.texts("RepoTags")), named(image.texts("RepoDigests")));
     }
@@ -38,7 +38,7 @@ public record DockerImage(
   }
 
   public static DockerImage parse(Json json) {
-    Fields image = Fields.of("image", json);
+    Document image = Document.of("image", json);
     return new DockerImage(
         image.text("Id"),
         image.texts("RepoDigests"),
@@ -50,6 +50,6 @@ public record DockerImage(
 
   /** Parses the response to {@code /distribution/NAME/json}, which describes a registry's image. */
   public static String parseRegistryDigest(Json json) {
-    return Fields.of("description of a registry's image", json).text("Descriptor", "digest");
+    return Document.of("description of a registry's image", json).text("Descriptor", "digest");
   }
 }

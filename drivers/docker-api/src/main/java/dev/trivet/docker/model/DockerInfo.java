@@ -40,7 +40,7 @@ public record DockerInfo(
       boolean isManager,
       String clusterId,
       List<String> managerAddresses) {
-    static Membership parse(Fields swarm) {
+    static Membership parse(Document swarm) {
       return new Membership(
           swarm.text("LocalNodeState"),
           swarm.text("NodeID"),
@@ -60,7 +60,7 @@ public record DockerInfo(
   }
 
   public static DockerInfo parse(Json json) {
-    Fields info = Fields.of("info", json);
+    Document info = Document.of("info", json);
     return new DockerInfo(
         info.text("Name"),
         new Platform(

@@ -22,10 +22,10 @@ public record DockerNetwork(String id, Spec spec) {
       Document document) {
     /** Parses the body of a request that creates a network. */
     public static Spec parse(Json json) {
-      return parse(Fields.of("network", json.copy()));
+      return parse(Document.of("network", json.copy()));
     }
 
-    private static Spec parse(Fields network) {
+    private static Spec parse(Document network) {
       return new Spec(
           network.text("Name"),
           network.textMap("Labels"),
@@ -34,12 +34,12 @@ public record DockerNetwork(String id, Spec spec) {
               .filter(subnet -> subnet.contains("/"))
               .toList(),
           network.textOrEmpty("ConfigFrom", "Network"),
-          network.document());
+          network);
     }
   }
 
   public static DockerNetwork parse(Json json) {
-    Fields network = Fields.of("network", json);
+    Document network = Document.of("network", json);
     return new DockerNetwork(network.text("Id"), Spec.parse(network));
   }
 

@@ -6,7 +6,7 @@ import java.util.List;
 /** A managed plugin. */
 public record DockerPlugin(List<String> entrypoint, boolean isEnabled) {
   public static DockerPlugin parse(Json json) {
-    Fields plugin = Fields.of("plugin", json);
+    Document plugin = Document.of("plugin", json);
     return new DockerPlugin(plugin.texts("Config", "Entrypoint"), plugin.flag("Enabled"));
   }
 }

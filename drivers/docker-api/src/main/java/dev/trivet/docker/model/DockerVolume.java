@@ -27,17 +27,17 @@ public record DockerVolume(
    */
   public record Listing(List<DockerVolume> volumes, List<String> warnings) {
     public static Listing parse(Json json) {
-      Fields listing = Fields.of("list of volumes", json);
+      Document listing = Document.of("list of volumes", json);
       return new Listing(
           listing.list(volume -> DockerVolume.parse(volume), "Volumes"), listing.texts("Warnings"));
     }
   }
 
   public static DockerVolume parse(Json json) {
-    return parse(Fields.of("volume", json));
+    return parse(Document.of("volume", json));
   }
 
-  private static DockerVolume parse(Fields volume) {
+  private static DockerVolume parse(Document volume) {
     return new DockerVolume(
         volume.text("Name"),
         volume.text("Driver"),

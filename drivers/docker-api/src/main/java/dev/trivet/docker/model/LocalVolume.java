@@ -10,7 +10,7 @@ import java.time.Instant;
 public record LocalVolume(String name, Instant createdAt, boolean hasLabels, boolean hasOptions) {
   public static final String DRIVER = "local";
 
-  static LocalVolume parse(Fields volume) {
+  static LocalVolume parse(Document volume) {
     return new LocalVolume(
         volume.text("Name"),
         volume.time("CreatedAt"),

@@ -16,7 +16,7 @@ public record MountPoint(
     String source,
     String destination,
     boolean isWritable) {
-  static MountPoint parse(Fields mount) {
+  static MountPoint parse(Document mount) {
     return new MountPoint(
         mount.textOrEmpty("Type"),
         mount.textOrEmpty("Name"),

@@ -24,7 +24,7 @@ public record MountSpec(
     Map<String, String> volumeLabels) {
   private static final String BIND = "bind";
 
-  static MountSpec parse(Fields mount) {
+  static MountSpec parse(Document mount) {
     String type = mount.textOrEmpty("Type");
     return new MountSpec(
         // Docker's API takes a mount without a type for a bind mount.

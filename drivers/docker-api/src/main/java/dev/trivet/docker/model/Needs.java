@@ -29,12 +29,12 @@ public record Needs(
     }
   }
 
-  static Needs parse(Fields taskSpec) {
-    Fields reserved = taskSpec.objectOrEmpty("Resources", "Reservations");
+  static Needs parse(Document taskSpec) {
+    Document reserved = taskSpec.objectOrEmpty("Resources", "Reservations");
     return new Needs(
         reserved.numberOrZero("NanoCPUs"),
         reserved.numberOrZero("MemoryBytes"),
-        !reserved.list(Fields::document, "GenericResources").isEmpty(),
+        !reserved.list(item -> item, "GenericResources").isEmpty(),
         taskSpec.list(
             each -> new ImagePlatform(each.textOrEmpty("OS"), each.textOrEmpty("Architecture")),
             "Placement",

@@ -27,14 +27,14 @@ public record Service(
    * @param startedAt null if it has not begun
    */
   public record Update(String state, @Nullable Instant startedAt) {
-    static Update parse(Fields status) {
+    static Update parse(Document status) {
       return new Update(
           status.textOrEmpty("State"), status.has("StartedAt") ? status.time("StartedAt") : null);
     }
   }
 
   public static Service parse(Json json) {
-    Fields service = Fields.of("service", json);
+    Document service = Document.of("service", json);
     return new Service(
         service.text("ID"),
         service.time("CreatedAt"),

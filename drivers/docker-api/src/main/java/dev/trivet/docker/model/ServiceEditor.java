@@ -86,7 +86,7 @@ public record ServiceEditor(Json json) {
   /** The JSON of the mounts that meet the condition, to be changed in place. */
   public List<Json> mounts(Predicate<MountSpec> condition) {
     return container().list("Mounts").stream()
-        .filter(mount -> condition.test(MountSpec.parse(Fields.of("mount", mount))))
+        .filter(mount -> condition.test(MountSpec.parse(Document.of("mount", mount))))
         .toList();
   }
 

@@ -38,7 +38,7 @@ public record ServiceSpec(
     /** One that a later Docker has added. */
     OTHER;
 
-    static Mode parse(Fields mode) {
+    static Mode parse(Document mode) {
       if (mode.has("ReplicatedJob") || mode.has("GlobalJob")) {
         return JOB;
       }
@@ -58,7 +58,7 @@ public record ServiceSpec(
    * @param isInHostMode whether only the servers of the tasks publish it
    */
   public record Port(int target, int published, String protocol, boolean isInHostMode) {
-    static Port parse(Fields port) {
+    static Port parse(Document port) {
       String protocol = port.textOrEmpty("Protocol");
       return new Port(
           (int) port.numberOrZero("TargetPort"),
@@ -70,11 +70,11 @@ public record ServiceSpec(
 
   /** Parses a spec that was saved or edited. Later changes of the JSON do not affect the result. */
   public static ServiceSpec parse(Json json) {
-    return parse(Fields.of("service spec", json.copy()));
+    return parse(Document.of("service spec", json.copy()));
   }
 
-  static ServiceSpec parse(Fields spec) {
-    Function<Fields, String> target = network -> network.text("Target");
+  static ServiceSpec parse(Document spec) {
+    Function<Document, String> target = network -> network.text("Target");
     return new ServiceSpec(
         spec.text("Name"),
         spec.textMap("Labels"),
@@ -88,7 +88,7 @@ public record ServiceSpec(
         spec.list(Port::parse, "EndpointSpec", "Ports"),
         spec.textOrEmpty("UpdateConfig", "Order").equals("start-first"),
         spec.textOrEmpty("RollbackConfig", "Order").equals("start-first"),
-        spec.document());
+        spec);
   }
 
   public ContainerSpec container() {

@@ -68,7 +68,7 @@ public final class SwarmApi {
   }
 
   public Service create(Json spec) {
-    return service(Fields.of("new service", manager.post("/services/create", spec)).text("ID"));
+    return service(Document.of("new service", manager.post("/services/create", spec)).text("ID"));
   }
 
   /** Changes a service, unless the change leaves it as it is. */
@@ -87,12 +87,12 @@ public final class SwarmApi {
   /** Reads, changes and writes a spec, and starts again if the swarm changed it meanwhile. */
   private void modify(String kind, String path, Consumer<Json> change) {
     for (int attempt = 1; ; attempt++) {
-      Fields object = Fields.of(kind, manager.get(path));
+      Document object = Document.of(kind, manager.get(path));
       long version = object.number("Version", "Index");
-      Document before = object.object("Spec").document();
+      Document before = object.object("Spec");
       Json spec = before.copy();
       change.accept(spec);
-      if (new Document(spec.element()).equals(before)) {
+      if (Document.of(kind, spec).equals(before)) {
         return;
       }
       try {
@@ -156,7 +156,7 @@ public final class SwarmApi {
 
   /** The names of the secrets whose content differs from service to service. */
   public List<String> templatedSecrets() {
-    return manager.list("/secrets", DockerApi.ALL, item -> Fields.of("secret", item)).stream()
+    return manager.list("/secrets", DockerApi.ALL, item -> Document.of("secret", item)).stream()
         .filter(secret -> !secret.textOrEmpty("Spec", "Templating", "Name").isEmpty())
         .map(secret -> secret.text("Spec", "Name"))
         .toList();
@@ -168,7 +168,7 @@ public final class SwarmApi {
         path,
         DockerApi.ALL,
         item -> {
-          Fields object = Fields.of(kind, item);
+          Document object = Document.of(kind, item);
           ids.put(object.text("Spec", "Name"), object.text("ID"));
         });
     return ids;

@@ -16,15 +16,15 @@ import java.util.Map;
 public record SwarmConfig(
     String id, long version, String name, Map<String, String> labels, String data, Document spec) {
   public static SwarmConfig parse(Json json) {
-    Fields config = Fields.of("config", json);
-    Fields spec = config.object("Spec");
+    Document config = Document.of("config", json);
+    Document spec = config.object("Spec");
     return new SwarmConfig(
         config.text("ID"),
         config.number("Version", "Index"),
         spec.text("Name"),
         spec.textMap("Labels"),
         spec.text("Data"),
-        spec.document());
+        spec);
   }
 
   public String content() {

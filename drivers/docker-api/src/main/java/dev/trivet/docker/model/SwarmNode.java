@@ -32,8 +32,8 @@ public record SwarmNode(
     long nanoCpus,
     List<String> plugins) {
   public static SwarmNode parse(Json json) {
-    Fields node = Fields.of("node", json);
-    Fields description = node.objectOrEmpty("Description");
+    Document node = Document.of("node", json);
+    Document description = node.objectOrEmpty("Description");
     return new SwarmNode(
         node.text("ID"),
         description.textOrEmpty("Hostname"),

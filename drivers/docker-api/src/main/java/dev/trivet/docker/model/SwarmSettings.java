@@ -12,7 +12,7 @@ import java.time.Duration;
  */
 public record SwarmSettings(Duration heartbeat, String managerToken, String workerToken) {
   public static SwarmSettings parse(Json json) {
-    Fields swarm = Fields.of("swarm", json);
+    Document swarm = Document.of("swarm", json);
     return new SwarmSettings(
         Duration.ofNanos(swarm.numberOrZero("Spec", "Dispatcher", "HeartbeatPeriod")),
         swarm.text("JoinTokens", "Manager"),

@@ -65,7 +65,7 @@ public record Task(
   }
 
   public static Task parse(Json json) {
-    Fields task = Fields.of("task", json);
+    Document task = Document.of("task", json);
     return new Task(
         task.text("ID"),
         task.textOrEmpty("ServiceID"),

@@ -25,7 +25,7 @@ public record TaskSpec(
     Document document) {
   private static final String ANY = "any";
 
-  static TaskSpec parse(Fields spec) {
+  static TaskSpec parse(Document spec) {
     String condition = spec.textOrEmpty("RestartPolicy", "Condition");
     return new TaskSpec(
         spec.has("ContainerSpec")
@@ -38,7 +38,7 @@ public record TaskSpec(
         spec.numberOrZero("Resources", "Limits", "MemoryBytes"),
         Needs.parse(spec),
         spec.numberOrZero("ForceUpdate"),
-        spec.document());
+        spec);
   }
 
   /**
@@ -54,7 +54,7 @@ public record TaskSpec(
     settings.child("Placement").remove("Constraints");
     // Docker shows this only in a service.
     settings.remove("Runtime");
-    return new Document(settings.element());
+    return Document.of("task spec", settings);
   }
 
   /** Whether swarm replaces a task that has failed, at least once. */
