@@ -1,8 +1,8 @@
 package dev.trivet.bench;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.bench.ClosedLoop.Call;
 import dev.trivet.bench.wire.Access;
-import dev.trivet.bench.wire.Receiver;
 import dev.trivet.bench.wire.WireClient;
 import dev.trivet.bench.wire.WireConnection;
 import dev.trivet.errors.ErrorCode;
@@ -11,12 +11,10 @@ import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.RangeRequest;
 import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CountDownLatch;
 import java.util.function.Consumer;
-import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes 64-byte keys in random order. At each power of ten it measures one client's gets and puts
@@ -28,21 +26,17 @@ public final class GrowBench {
   private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
   private static final int FIRST_STOP = 1_000;
 
-  /** A number of keys that a measurement never reaches, because its time ends first. */
-  private static final int ENDLESS = Integer.MAX_VALUE;
-
   private final GrowLoad load;
   private final WireClient wire;
   private final List<WireConnection> connections;
   private final Meter meter = new Meter();
   private final SplittableRandom random = new SplittableRandom(1);
   private final byte[] value;
-  private boolean isEnough;
 
   private GrowBench(GrowLoad load, WireClient wire) {
     this.load = load;
     this.wire = wire;
-    this.connections = Measurement.connect(wire, load.endpoints(), load.connections());
+    this.connections = wire.connect(load.endpoints(), load.connections());
     this.value = new byte[load.valueSizeBytes()];
   }
 
@@ -69,25 +63,48 @@ public final class GrowBench {
   }
 
   private LoadReport load(int from, int to) throws InterruptedException {
-    Measurement measurement = Measurement.begin(load.probe(), wire, meter);
-    Loop loop = new Loop(load.writers(), from, to, number -> number, load.putsPerRequest());
-    var _ = wire.run(loop::begin);
-    loop.running.await();
-    LoadReport report = measurement.end("load", to);
+    Measurement measurement = new Measurement(load.probe().pids());
+    wire.execute(meter::start);
+    ClosedLoop.start(
+            wire,
+            connections,
+            meter,
+            load.writers(),
+            count -> grow(from + count * load.putsPerRequest(), to))
+        .await();
+    wire.execute(meter::stop);
+    LoadReport report = measurement.end("load", to, meter);
     if (report.errors() > 0) {
       throw ErrorCode.UNREACHABLE.exception("a put failed: " + report.firstError());
     }
     return report;
   }
 
+  /** A failure stops the loading, because keys would be missing. */
+  private @Nullable Call grow(long first, int end) {
+    if (first >= end || meter.errors() > 0) {
+      return null;
+    }
+    if (load.putsPerRequest() == 1) {
+      return new Call(PUT, put((int) first), 1);
+    }
+    TxnRequest.Builder all = TxnRequest.newBuilder();
+    for (int number = (int) first;
+        number < Math.min(end, first + load.putsPerRequest());
+        number++) {
+      all.addSuccess(RequestOp.newBuilder().setRequestPut(put(number)));
+    }
+    return new Call(TXN, all.build(), all.getSuccessCount());
+  }
+
   private LoadReport probe(String op, int keys) throws InterruptedException {
-    isEnough = false;
-    IntUnaryOperator any = _ -> random.nextInt(keys);
-    Loop loop = new Loop(1, 0, ENDLESS, any, op.equals("put") ? 1 : 0);
-    var _ = wire.run(loop::begin);
+    ClosedLoop.Calls calls =
+        op.equals("put")
+            ? _ -> new Call(PUT, put(random.nextInt(keys)), 1)
+            : _ -> new Call(RANGE, get(random.nextInt(keys)), 1);
+    ClosedLoop loop = ClosedLoop.start(wire, connections, meter, 1, calls);
     LoadReport report = Measurement.take(op, keys, load.probe(), wire, meter);
-    var _ = wire.run(() -> isEnough = true);
-    loop.running.await();
+    loop.stop();
     return report;
   }
 
@@ -104,94 +121,7 @@ public final class GrowBench {
     return PutRequest.newBuilder().setKey(key(number)).setValue(ByteString.copyFrom(value)).build();
   }
 
-  private static byte[] get(int number) {
-    return RangeRequest.newBuilder().setKey(key(number)).build().toByteArray();
-  }
-
-  /** Keeps several requests in flight, one for each number, until all are done or it is stopped. */
-  private final class Loop {
-    private final CountDownLatch running;
-    private final int clients;
-    private final int end;
-    private final IntUnaryOperator keys;
-    private final int puts;
-    private int next;
-
-    /**
-     * @param puts in a request; 0: each is a get
-     */
-    Loop(int clients, int from, int end, IntUnaryOperator keys, int puts) {
-      this.running = new CountDownLatch(clients);
-      this.clients = clients;
-      this.next = from;
-      this.end = end;
-      this.keys = keys;
-      this.puts = puts;
-    }
-
-    boolean begin() {
-      isEnough = false;
-      for (int client = 0; client < clients; client++) {
-        new Client(connections.get(client % connections.size())).next();
-      }
-      return true;
-    }
-
-    private final class Client implements Receiver {
-      private final WireConnection connection;
-      private int keysSent;
-      private long sentNanos;
-
-      Client(WireConnection connection) {
-        this.connection = connection;
-      }
-
-      void next() {
-        if (next == end || isEnough) {
-          running.countDown();
-          return;
-        }
-        keysSent = Math.clamp(end - next, 1, Math.max(1, puts));
-        if (puts == 0) {
-          send(RANGE, get(key()));
-        } else if (puts == 1) {
-          send(PUT, put(key()).toByteArray());
-        } else {
-          TxnRequest.Builder all = TxnRequest.newBuilder();
-          for (int i = 0; i < keysSent; i++) {
-            all.addSuccess(RequestOp.newBuilder().setRequestPut(put(key())));
-          }
-          send(TXN, all.build().toByteArray());
-        }
-      }
-
-      private int key() {
-        return keys.applyAsInt(next++);
-      }
-
-      private void send(String method, byte[] request) {
-        sentNanos = System.nanoTime();
-        connection.unary(method, request, this);
-      }
-
-      @Override
-      public void message(ByteBuffer message) {}
-
-      @Override
-      public void ended(String failure) {
-        if (failure.isEmpty()) {
-          long nanos = System.nanoTime() - sentNanos;
-          for (int i = 0; i < keysSent; i++) {
-            meter.answered(nanos);
-          }
-          next();
-        } else {
-          meter.failed(failure);
-          // A failure stops the loading, because keys would be missing. A measurement continues.
-          isEnough |= end != ENDLESS;
-          wire.later(this::next, Requests.PAUSE_AFTER_ERROR_MILLIS);
-        }
-      }
-    }
+  private static RangeRequest get(int number) {
+    return RangeRequest.newBuilder().setKey(key(number)).build();
   }
 }

@@ -1,6 +1,8 @@
 package dev.trivet.bench;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.MessageLite;
+import dev.trivet.bench.ClosedLoop.Call;
 import dev.trivet.bench.wire.Access;
 import dev.trivet.bench.wire.Receiver;
 import dev.trivet.bench.wire.WireCall;
@@ -18,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
-import java.util.concurrent.CountDownLatch;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +65,7 @@ public final class LeaseBench {
   private LeaseBench(LeaseLoad load, WireClient wire) {
     this.load = load;
     this.wire = wire;
-    this.connections = Measurement.connect(wire, load.endpoints(), load.connections());
+    this.connections = wire.connect(load.endpoints(), load.connections());
     this.dueNanos = new long[load.leases()];
     this.firstId = new SplittableRandom().nextLong(1L << 40, 1L << 62);
   }
@@ -77,65 +79,27 @@ public final class LeaseBench {
   public static LoadReport run(LeaseLoad load, Access access) throws InterruptedException {
     try (WireClient wire = new WireClient(access)) {
       LeaseBench bench = new LeaseBench(load, wire);
-      bench.each(
-          GRANT,
-          id -> LeaseGrantRequest.newBuilder().setID(id).setTTL(TTL_SECONDS).build().toByteArray());
+      bench.each(GRANT, id -> LeaseGrantRequest.newBuilder().setID(id).setTTL(TTL_SECONDS).build());
       if (!bench.meter.firstError().isEmpty()) {
         throw ErrorCode.UNREACHABLE.exception(
             "cannot grant the leases: " + bench.meter.firstError());
       }
-      var _ = wire.run(bench::begin);
+      wire.execute(bench::begin);
       LoadReport report =
           Measurement.take("keepalive", load.leases(), load.timing(), wire, bench.meter);
-      bench.each(REVOKE, id -> LeaseRevokeRequest.newBuilder().setID(id).build().toByteArray());
+      bench.each(REVOKE, id -> LeaseRevokeRequest.newBuilder().setID(id).build());
       return report;
     }
   }
 
-  private interface Request {
-    byte[] of(long id);
+  /** Makes one call for each lease's id, with a few hundred in flight at a time. */
+  private void each(String method, LongFunction<MessageLite> request) throws InterruptedException {
+    ClosedLoop.Calls calls =
+        lease -> lease < load.leases() ? new Call(method, request.apply(firstId + lease), 1) : null;
+    ClosedLoop.start(wire, connections, meter, MOST_ASKED, calls).await();
   }
 
-  /** Makes one call for each lease, with a few hundred in flight at a time. */
-  private void each(String method, Request request) throws InterruptedException {
-    int atOnce = Math.min(MOST_ASKED, load.leases());
-    CountDownLatch left = new CountDownLatch(load.leases());
-    var _ =
-        wire.run(
-            () -> {
-              for (int first = 0; first < atOnce; first++) {
-                ask(method, request, first, atOnce, left);
-              }
-              return true;
-            });
-    left.await();
-  }
-
-  private void ask(String method, Request request, int lease, int step, CountDownLatch left) {
-    if (lease >= load.leases()) {
-      return;
-    }
-    connections
-        .get(lease % connections.size())
-        .unary(
-            method,
-            request.of(firstId + lease),
-            new Receiver() {
-              @Override
-              public void message(ByteBuffer message) {}
-
-              @Override
-              public void ended(String failure) {
-                if (!failure.isEmpty()) {
-                  meter.failed(failure);
-                }
-                left.countDown();
-                ask(method, request, lease + step, step, left);
-              }
-            });
-  }
-
-  private boolean begin() {
+  private void begin() {
     for (WireConnection connection : connections) {
       Stream stream = new Stream();
       stream.call = connection.open(KEEP_ALIVE, stream);
@@ -148,7 +112,6 @@ public final class LeaseBench {
       sent = dueByNow();
       tick();
     }
-    return true;
   }
 
   private long dueByNow() {

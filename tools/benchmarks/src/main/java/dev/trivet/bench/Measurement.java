@@ -1,9 +1,7 @@
 package dev.trivet.bench;
 
 import dev.trivet.bench.wire.WireClient;
-import dev.trivet.bench.wire.WireConnection;
 import dev.trivet.errors.ErrorCode;
-import java.util.ArrayList;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
@@ -12,19 +10,13 @@ final class Measurement {
   private static final double NANOS_PER_MILLI = 1e6;
   private static final double BYTES_PER_MIB = 1 << 20;
 
-  private final Timing timing;
-  private final WireClient wire;
-  private final Meter meter;
+  private final List<Long> pids;
   private final Usage before;
-  private final long fromNanos;
 
-  private Measurement(Timing timing, WireClient wire, Meter meter) throws InterruptedException {
-    this.timing = timing;
-    this.wire = wire;
-    this.meter = meter;
-    this.before = Usage.of(timing.pids());
-    var _ = wire.run(meter::start);
-    this.fromNanos = System.nanoTime();
+  /** Starts measuring these servers and this process, until {@link #end}. */
+  Measurement(List<Long> pids) {
+    this.pids = pids;
+    this.before = Usage.of(pids);
   }
 
   /** The resource usage of the servers and of this process. */
@@ -35,15 +27,6 @@ final class Measurement {
     }
   }
 
-  /** Opens the given number of connections to each endpoint, round-robin. */
-  static List<WireConnection> connect(WireClient wire, List<String> endpoints, int each) {
-    List<WireConnection> connections = new ArrayList<>();
-    for (int round = 0; round < each; round++) {
-      endpoints.forEach(endpoint -> connections.add(wire.connect(endpoint)));
-    }
-    return connections;
-  }
-
   /**
    * Blocks until it is over.
    *
@@ -52,26 +35,22 @@ final class Measurement {
   static LoadReport take(String op, int clients, Timing timing, WireClient wire, Meter meter)
       throws InterruptedException {
     Thread.sleep(timing.warmup());
-    Measurement measurement = begin(timing, wire, meter);
+    Measurement measurement = new Measurement(timing.pids());
+    wire.execute(meter::start);
     Thread.sleep(timing.measured());
-    return measurement.end(op, clients);
-  }
-
-  /** Starts measuring, until {@link #end}. */
-  static Measurement begin(Timing timing, WireClient wire, Meter meter)
-      throws InterruptedException {
-    return new Measurement(timing, wire, meter);
+    wire.execute(meter::stop);
+    return measurement.end(op, clients, meter);
   }
 
   /**
-   * Returns the measured results.
+   * Returns the results of a meter that has stopped.
    *
    * @throws dev.trivet.errors.TrivetException UNREACHABLE if nothing succeeded
    */
-  LoadReport end(String op, int clients) throws InterruptedException {
-    Histogram latencies = wire.run(meter::stop);
-    double seconds = (System.nanoTime() - fromNanos) / 1e9;
-    Usage after = Usage.of(timing.pids());
+  LoadReport end(String op, int clients, Meter meter) {
+    Histogram latencies = meter.latencies();
+    double seconds = meter.seconds();
+    Usage after = Usage.of(pids);
     long operations = latencies.getTotalCount();
     if (operations == 0) {
       throw ErrorCode.UNREACHABLE.exception(

@@ -2,7 +2,7 @@ package dev.trivet.bench;
 
 import org.HdrHistogram.Histogram;
 
-/** Counts responses. Confined to the wire's thread. */
+/** Counts responses. Confined to one thread while it counts. */
 final class Meter {
   private static final int SIGNIFICANT_DIGITS = 3;
 
@@ -10,6 +10,8 @@ final class Meter {
   private long errors;
   private String firstError = "";
   private boolean isCounting;
+  private long fromNanos;
+  private double seconds;
 
   void answered(long nanos) {
     if (isCounting) {
@@ -26,18 +28,34 @@ final class Meter {
     }
   }
 
-  /** Discards earlier responses. Always returns true, because the wire needs a value. */
-  boolean start() {
+  /** Discards earlier responses. */
+  void start() {
     latencies.reset();
     errors = 0;
     isCounting = true;
-    return true;
+    fromNanos = System.nanoTime();
   }
 
-  /** Returns the histogram, which no longer changes. */
-  Histogram stop() {
+  void stop() {
     isCounting = false;
+    seconds = (System.nanoTime() - fromNanos) / 1e9;
+  }
+
+  /** Adds the responses that another has counted. */
+  void add(Meter other) {
+    latencies.add(other.latencies);
+    errors += other.errors;
+    firstError = firstError.isEmpty() ? other.firstError : firstError;
+  }
+
+  /** In nanoseconds. */
+  Histogram latencies() {
     return latencies;
+  }
+
+  /** From the start to the stop. */
+  double seconds() {
+    return seconds;
   }
 
   long errors() {

@@ -23,7 +23,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import org.HdrHistogram.Histogram;
 
 /**
  * Measures PUT and GET against any S3 server. Uses keys under a random prefix and deletes them when
@@ -36,7 +35,6 @@ public final class S3Bench implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int BLOCK_BYTES = 256 << 10;
   private static final int UNIQUE_BYTES = 16;
-  private static final double NANOS_PER_MILLI = 1e6;
 
   /** What to measure. */
   public enum Operation {
@@ -94,42 +92,16 @@ public final class S3Bench implements AutoCloseable {
     if (load.timing().warmup().isPositive()) {
       run(operation, load.timing().warmup());
     }
-    List<Long> self = List.of(ProcessHandle.current().pid());
-    ProcessUsage serversBefore = ProcessUsage.of(load.timing().pids());
-    ProcessUsage selfBefore = ProcessUsage.of(self);
-    long start = System.nanoTime();
+    Measurement measurement = new Measurement(load.timing().pids());
+    Meter all = new Meter();
+    all.start();
     run(operation, load.timing().measured());
-    double seconds = (System.nanoTime() - start) / 1e9;
-    ProcessUsage servers = ProcessUsage.of(load.timing().pids());
-    long selfMicros = ProcessUsage.of(self).cpuMicros() - selfBefore.cpuMicros();
-
-    Histogram latencies = new Histogram(3);
-    clients.forEach(client -> latencies.add(client.meter.stop()));
-    String firstError =
-        clients.stream()
-            .map(client -> client.meter.firstError())
-            .filter(text -> !text.isEmpty())
-            .findFirst()
-            .orElse("");
-    long count = latencies.getTotalCount();
-    if (count == 0) {
-      throw ErrorCode.UNREACHABLE.exception("no request succeeded: " + firstError);
+    all.stop();
+    clients.forEach(client -> all.add(client.meter));
+    if (all.latencies().getTotalCount() == 0) {
+      throw ErrorCode.UNREACHABLE.exception("no request succeeded: " + all.firstError());
     }
-    return new LoadReport(
-        operation.name().toLowerCase(Locale.ROOT),
-        load.clients(),
-        seconds,
-        count,
-        clients.stream().mapToLong(client -> client.meter.errors()).sum(),
-        count / seconds,
-        latencies.getValueAtPercentile(50) / NANOS_PER_MILLI,
-        latencies.getValueAtPercentile(99) / NANOS_PER_MILLI,
-        latencies.getValueAtPercentile(99.9) / NANOS_PER_MILLI,
-        latencies.getMaxValue() / NANOS_PER_MILLI,
-        (double) (servers.cpuMicros() - serversBefore.cpuMicros()) / count,
-        (double) selfMicros / count,
-        servers.residentBytes() / (double) (1 << 20),
-        firstError);
+    return measurement.end(operation.name().toLowerCase(Locale.ROOT), load.clients(), all);
   }
 
   private void run(Operation operation, Duration duration) {
@@ -186,7 +158,7 @@ public final class S3Bench implements AutoCloseable {
 
     void run(Operation operation, long deadline) {
       meter = new Meter();
-      var _ = meter.start();
+      meter.start();
       for (long start = System.nanoTime(); start - deadline < 0; start = System.nanoTime()) {
         try {
           switch (operation) {

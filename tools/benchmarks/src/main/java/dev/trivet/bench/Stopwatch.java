@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -13,7 +14,7 @@ import java.util.concurrent.Future;
 public final class Stopwatch {
   /** One operation. */
   public interface Step {
-    void run(int thread, long number) throws IOException;
+    void run(int thread, long number) throws IOException, InterruptedException;
   }
 
   /** A known number of operations. */
@@ -50,28 +51,34 @@ public final class Stopwatch {
       throws IOException, InterruptedException {
     long cpuBefore = cpuMicros();
     long began = System.nanoTime();
-    long total = 0;
+    List<Callable<Long>> loops = new ArrayList<>();
+    for (int i = 0; i < threads; i++) {
+      int thread = i;
+      loops.add(
+          () -> {
+            long count = 0;
+            do {
+              step.run(thread, count++);
+            } while (count < maxSteps && System.nanoTime() - began < duration.toNanos());
+            return count;
+          });
+    }
+    long total = runAll(loops, threads).stream().mapToLong(Long::longValue).sum();
+    return rate(total, began, cpuBefore);
+  }
+
+  /** Returns the results in the order of the tasks, or throws the first one's failure. */
+  public static <T> List<T> runAll(List<Callable<T>> tasks, int threads)
+      throws IOException, InterruptedException {
+    List<T> results = new ArrayList<>();
     try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-      List<Future<Long>> counts = new ArrayList<>();
-      for (int i = 0; i < threads; i++) {
-        int thread = i;
-        counts.add(
-            pool.submit(
-                () -> {
-                  long count = 0;
-                  do {
-                    step.run(thread, count++);
-                  } while (count < maxSteps && System.nanoTime() - began < duration.toNanos());
-                  return count;
-                }));
-      }
-      for (Future<Long> count : counts) {
-        total += count.get();
+      for (Future<T> task : pool.invokeAll(tasks)) {
+        results.add(task.get());
       }
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
     }
-    return rate(total, began, cpuBefore);
+    return results;
   }
 
   private Rate rate(long operations, long beganNanos, long cpuBefore) {

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
 public final class WatchBench {
   private static final long CREATE_SECONDS = 60;
   private static final long TICK_MILLIS = 1;
-  private static final long POLL_MILLIS = 20;
 
   /** The wait after the last put. Ten thousand watchers receive an event within a few seconds. */
   private static final Duration TOLD_WITHIN = Duration.ofSeconds(10);
@@ -87,16 +86,15 @@ public final class WatchBench {
   public static LoadReport run(WatchLoad load, Access access) throws InterruptedException {
     try (WireClient wire = new WireClient(access)) {
       WatchBench bench = new WatchBench(load, wire);
-      List<WireConnection> connections =
-          Measurement.connect(wire, load.endpoints(), load.connections());
-      var _ = wire.run(() -> bench.watch(connections));
+      List<WireConnection> connections = wire.connect(load.endpoints(), load.connections());
+      wire.execute(() -> bench.watch(connections));
       if (!bench.created.await(CREATE_SECONDS, TimeUnit.SECONDS)) {
         throw ErrorCode.UNREACHABLE.exception(
             bench.created.getCount()
                 + " watchers were not made in time: "
                 + bench.meter.firstError());
       }
-      var _ = wire.run(bench::write);
+      wire.execute(bench::write);
       LoadReport report =
           Measurement.take("delivery", load.watchers(), load.timing(), wire, bench.meter);
       long deaf = bench.awaitTold();
@@ -108,11 +106,8 @@ public final class WatchBench {
 
   /** Stops the puts, and returns how many watchers did not receive all of them in time. */
   private long awaitTold() throws InterruptedException {
-    var _ = wire.run(() -> isEnough = true);
-    long untilNanos = System.nanoTime() + TOLD_WITHIN.toNanos();
-    while (!wire.run(this::isOver) && System.nanoTime() < untilNanos) {
-      Thread.sleep(POLL_MILLIS);
-    }
+    wire.execute(() -> isEnough = true);
+    wire.await(this::isOver, TOLD_WITHIN);
     return wire.run(this::deaf);
   }
 
@@ -127,7 +122,7 @@ public final class WatchBench {
         .count();
   }
 
-  private boolean watch(List<WireConnection> connections) {
+  private void watch(List<WireConnection> connections) {
     for (int round = 0; round < load.streams(); round++) {
       for (WireConnection connection : connections) {
         Stream stream = new Stream();
@@ -149,10 +144,9 @@ public final class WatchBench {
         call.send(create);
       }
     }
-    return true;
   }
 
-  private boolean write() {
+  private void write() {
     beganNanos = System.nanoTime();
     if (load.putsPerSecond() > 0) {
       tick();
@@ -161,7 +155,6 @@ public final class WatchBench {
         put(chain);
       }
     }
-    return true;
   }
 
   private void tick() {
@@ -186,20 +179,14 @@ public final class WatchBench {
             .setValue(ByteString.copyFrom(value))
             .build()
             .toByteArray(),
-        new Receiver() {
-          @Override
-          public void message(ByteBuffer message) {}
-
-          @Override
-          public void ended(String failure) {
-            if (failure.isEmpty()) {
-              acknowledged[chain] = number;
-              goOn(chain);
-            } else {
-              meter.failed("a put failed: " + failure);
-              unknown.add(number);
-              wire.later(() -> goOn(chain), Requests.PAUSE_AFTER_ERROR_MILLIS);
-            }
+        failure -> {
+          if (failure.isEmpty()) {
+            acknowledged[chain] = number;
+            goOn(chain);
+          } else {
+            meter.failed("a put failed: " + failure);
+            unknown.add(number);
+            wire.later(() -> goOn(chain), ClosedLoop.PAUSE_AFTER_ERROR_MILLIS);
           }
         });
   }

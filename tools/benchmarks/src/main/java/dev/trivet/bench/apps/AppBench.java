@@ -10,12 +10,10 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.cli.AppBenchRow;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -24,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -79,7 +78,9 @@ public final class AppBench {
     Path scratch = Files.createTempDirectory("trivet-bench-");
     var _ = closer.register(new Workspace(scratch)::close);
     Path root = workspace(load.mounts().getFirst(), load, closer);
-    List<Path> roots = replicas(load.mounts(), root);
+    List<Path> views = new Workspace(root).through(load.mounts());
+    List<Path> roots =
+        IntStream.range(0, AppLoad.REPLICAS).mapToObj(i -> views.get(i % views.size())).toList();
     Path database =
         programs.contains(Program.WORDPRESS) ? workspace(load.database(), load, closer) : root;
     Servers servers = closer.register(new Servers());
@@ -110,20 +111,6 @@ public final class AppBench {
     return workspace.path();
   }
 
-  private static List<Path> replicas(List<Path> mounts, Path root) throws IOException {
-    List<Path> replicas = new ArrayList<>();
-    for (int i = 0; i < AppLoad.REPLICAS; i++) {
-      Path mount = mounts.get(i % mounts.size());
-      replicas.add(mount.toRealPath().resolve(root.getFileName()));
-      if (!Files.isDirectory(replicas.getLast())) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "%s does not show the files of %s; name mounts of one file system"
-                .formatted(mount, mounts.getFirst()));
-      }
-    }
-    return replicas;
-  }
-
   static AppBenchRow measure(
       Application application, AppRow row, Duration duration, int clients, CostMeter meter)
       throws IOException, InterruptedException {
@@ -133,7 +120,7 @@ public final class AppBench {
     Stopwatch.Step operation =
         (client, _) -> {
           if (row.isIdle()) {
-            pause(Comparators.min(READING_TIME, duration));
+            Thread.sleep(Comparators.min(READING_TIME, duration));
           }
           long began = System.nanoTime();
           try {
@@ -142,9 +129,6 @@ public final class AppBench {
             if (wrong.getAndIncrement() == 0) {
               firstProblem.set(FileErrors.messageOf(e).replaceAll("\\s+", " "));
             }
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException();
           }
           micros.recordValue(Math.ceilDiv(System.nanoTime() - began, 1000));
         };
@@ -162,14 +146,5 @@ public final class AppBench {
         .setWrongResponses(wrong.get())
         .setFirstProblem(firstProblem.get())
         .build();
-  }
-
-  private static void pause(Duration time) throws InterruptedIOException {
-    try {
-      Thread.sleep(time);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException();
-    }
   }
 }

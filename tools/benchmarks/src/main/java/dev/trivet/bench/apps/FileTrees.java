@@ -1,6 +1,7 @@
 package dev.trivet.bench.apps;
 
 import dev.trivet.bench.Programs;
+import dev.trivet.bench.Stopwatch;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
 import java.nio.file.FileVisitResult;
@@ -15,10 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 
 /** Installs files. They get a time in the past, because PHP does not cache a script that is new. */
@@ -76,12 +73,6 @@ final class FileTrees {
 
   /** Runs steps of an installation on several threads, to hide a slow file system's latency. */
   static <T> void runAll(List<Callable<T>> steps) throws IOException, InterruptedException {
-    try (ExecutorService pool = Executors.newFixedThreadPool(THREADS)) {
-      for (Future<T> step : pool.invokeAll(steps)) {
-        step.get();
-      }
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
-    }
+    var _ = Stopwatch.runAll(steps, THREADS);
   }
 }

@@ -5,7 +5,6 @@ import dev.trivet.bench.wire.Access;
 import dev.trivet.bench.wire.WireClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
-import dev.trivet.proto.etcd.DeleteRangeResponse;
 import dev.trivet.proto.etcd.KVGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +28,6 @@ public final class ChurnBench {
   private static final int SLOWEST_CREATED_PER_SECOND = 20;
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration TOLD_WITHIN = Duration.ofSeconds(20);
-  private static final long POLL_MILLIS = 20;
   private static final double BYTES_PER_MIB = 1 << 20;
 
   private final ChurnLoad load;
@@ -62,9 +60,9 @@ public final class ChurnBench {
       long empty = bench.clear();
       bench.watch(empty);
       bench.fill();
-      var _ = wire.run(() -> bench.begin(empty));
+      wire.execute(() -> bench.begin(empty));
       Thread.sleep(load.timing().warmup());
-      var _ = wire.run(bench.tally::forget);
+      wire.execute(bench.tally::forget);
       List<ChurnSample> samples = bench.measure(rows);
       bench.end();
       ChurnVerdict verdict = wire.run(() -> bench.tally.verdict(samples));
@@ -80,27 +78,16 @@ public final class ChurnBench {
   /** Deletes all objects, and returns the revision at which there are none. */
   private long clear() throws InterruptedException {
     CompletableFuture<Long> revision = new CompletableFuture<>();
-    byte[] request =
-        DeleteRangeRequest.newBuilder()
-            .setKey(Pods.PREFIX)
-            .setRangeEnd(Pods.END)
-            .build()
-            .toByteArray();
-    var _ =
-        wire.run(
-            () -> {
-              connections
-                  .next()
-                  .unary(
-                      KVGrpc.getDeleteRangeMethod().getFullMethodName(),
-                      request,
-                      new ChurnResponse<>(
-                          DeleteRangeResponse.getDefaultInstance(),
-                          DeleteRangeResponse::parseFrom,
-                          answer -> revision.complete(answer.getHeader().getRevision()),
-                          failure -> revision.completeExceptionally(unprepared(failure))));
-              return true;
-            });
+    DeleteRangeRequest request =
+        DeleteRangeRequest.newBuilder().setKey(Pods.PREFIX).setRangeEnd(Pods.END).build();
+    wire.execute(
+        () ->
+            ChurnResponse.call(
+                connections.next(),
+                KVGrpc.getDeleteRangeMethod(),
+                request,
+                answer -> revision.complete(answer.getHeader().getRevision()),
+                failure -> revision.completeExceptionally(unprepared(failure))));
     try {
       return revision.get(PREPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -114,26 +101,19 @@ public final class ChurnBench {
 
   private void watch(long empty) throws InterruptedException {
     CountDownLatch created = new CountDownLatch(load.watchers());
-    var _ =
-        wire.run(
-            () -> {
-              for (int number = 0; number < load.watchers(); number++) {
-                WatchCheck check = new WatchCheck(empty, tally::violated);
-                watchers.add(new Watcher(connections, tally, check, created));
-              }
-              watchers.forEach(Watcher::open);
-              return true;
-            });
+    wire.execute(
+        () -> {
+          for (int number = 0; number < load.watchers(); number++) {
+            WatchCheck check = new WatchCheck(empty, tally::violated);
+            watchers.add(new Watcher(connections, tally, check, created));
+          }
+          watchers.forEach(Watcher::open);
+        });
     await(created, PREPARE_SECONDS, "the watches were not made");
   }
 
   private void fill() throws InterruptedException {
-    var _ =
-        wire.run(
-            () -> {
-              writers.fill();
-              return true;
-            });
+    wire.execute(writers::fill);
     await(
         writers.filled(),
         PREPARE_SECONDS + load.objects() / SLOWEST_CREATED_PER_SECOND,
@@ -148,7 +128,7 @@ public final class ChurnBench {
     }
   }
 
-  private boolean begin(long empty) {
+  private void begin(long empty) {
     writers.begin();
     Compactor compactor = new Compactor(empty, connections, tally);
     connections.every(load.compactEvery(), compactor::compact);
@@ -158,7 +138,6 @@ public final class ChurnBench {
     if (load.progressEvery().isPositive()) {
       connections.every(load.progressEvery(), () -> watchers.forEach(Watcher::askProgress));
     }
-    return true;
   }
 
   private void acknowledged(long revision) {
@@ -195,24 +174,16 @@ public final class ChurnBench {
 
   /** Waits for the writes in flight, and for the watchers to receive their events. */
   private void end() throws InterruptedException {
-    var _ =
-        wire.run(
-            () -> {
-              writers.stop();
-              return true;
-            });
-    long untilNanos = System.nanoTime() + TOLD_WITHIN.toNanos();
-    while (!wire.run(this::isOver) && System.nanoTime() < untilNanos) {
-      Thread.sleep(POLL_MILLIS);
-    }
-    var _ = wire.run(this::stop);
+    wire.execute(writers::stop);
+    wire.await(this::isOver, TOLD_WITHIN);
+    wire.execute(this::stop);
   }
 
   private boolean isOver() {
     return writers.isQuiet() && watchers.stream().allMatch(Watcher::hasAll);
   }
 
-  private boolean stop() {
+  private void stop() {
     connections.stop();
     if (!writers.isQuiet()) {
       tally.failed("writes got no response within " + TOLD_WITHIN);
@@ -225,6 +196,5 @@ public final class ChurnBench {
                 "a watcher did not receive all writes within " + TOLD_WITHIN + " of the end"));
       }
     }
-    return true;
   }
 }

@@ -2,10 +2,8 @@ package dev.trivet.bench.churn;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.etcd.CompactionRequest;
-import dev.trivet.proto.etcd.CompactionResponse;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
-import dev.trivet.proto.etcd.PutResponse;
 
 /**
  * Compacts to the revision of one interval ago, so that newer revisions can be listed and watched.
@@ -13,8 +11,6 @@ import dev.trivet.proto.etcd.PutResponse;
  * target. Confined to the wire's thread.
  */
 final class Compactor {
-  private static final String PUT = KVGrpc.getPutMethod().getFullMethodName();
-  private static final String COMPACT = KVGrpc.getCompactMethod().getFullMethodName();
   private static final ByteString NOTE = ByteString.copyFromUtf8("bench/compact_rev_key");
 
   private final Connections connections;
@@ -30,36 +26,27 @@ final class Compactor {
 
   void compact() {
     long before = revision;
-    connections
-        .next()
-        .unary(
-            PUT,
-            PutRequest.newBuilder()
-                .setKey(NOTE)
-                .setValue(ByteString.copyFromUtf8(Long.toString(before)))
-                .build()
-                .toByteArray(),
-            new ChurnResponse<>(
-                PutResponse.getDefaultInstance(),
-                PutResponse::parseFrom,
-                answer -> {
-                  revision = answer.getHeader().getRevision();
-                  compactTo(before);
-                },
-                this::failed));
+    ChurnResponse.call(
+        connections.next(),
+        KVGrpc.getPutMethod(),
+        PutRequest.newBuilder()
+            .setKey(NOTE)
+            .setValue(ByteString.copyFromUtf8(Long.toString(before)))
+            .build(),
+        answer -> {
+          revision = answer.getHeader().getRevision();
+          compactTo(before);
+        },
+        this::failed);
   }
 
   private void compactTo(long before) {
-    connections
-        .next()
-        .unary(
-            COMPACT,
-            CompactionRequest.newBuilder().setRevision(before).build().toByteArray(),
-            new ChurnResponse<>(
-                CompactionResponse.getDefaultInstance(),
-                CompactionResponse::parseFrom,
-                _ -> tally.compacted(),
-                this::failed));
+    ChurnResponse.call(
+        connections.next(),
+        KVGrpc.getCompactMethod(),
+        CompactionRequest.newBuilder().setRevision(before).build(),
+        _ -> tally.compacted(),
+        this::failed);
   }
 
   private void failed(String failure) {

@@ -3,7 +3,6 @@ package dev.trivet.bench.churn;
 import dev.trivet.bench.wire.WireClient;
 import dev.trivet.bench.wire.WireConnection;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,15 +12,13 @@ import java.util.List;
  */
 final class Connections {
   private final WireClient wire;
-  private final List<WireConnection> all = new ArrayList<>();
+  private final List<WireConnection> all;
   private int turn;
   private boolean isStopped;
 
   Connections(WireClient wire, List<String> endpoints, int each) {
     this.wire = wire;
-    for (int round = 0; round < each; round++) {
-      endpoints.forEach(endpoint -> all.add(wire.connect(endpoint)));
-    }
+    this.all = wire.connect(endpoints, each);
   }
 
   WireConnection next() {

@@ -10,7 +10,6 @@ import dev.trivet.proto.etcd.RangeResponse;
  * while it runs. Confined to the wire's thread.
  */
 final class Lists {
-  private static final String RANGE = KVGrpc.getRangeMethod().getFullMethodName();
   private static final int PAGE_OBJECTS = 500;
 
   private final Connections connections;
@@ -35,24 +34,15 @@ final class Lists {
 
   /** Pages are requested from all nodes round-robin, as by a client behind a load balancer. */
   private void page(ByteString from) {
-    byte[] request =
+    RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(from)
             .setRangeEnd(Pods.END)
             .setLimit(PAGE_OBJECTS)
             .setRevision(check.revision())
-            .build()
-            .toByteArray();
-    connections
-        .next()
-        .unary(
-            RANGE,
-            request,
-            new ChurnResponse<>(
-                RangeResponse.getDefaultInstance(),
-                RangeResponse::parseFrom,
-                this::answered,
-                this::failed));
+            .build();
+    ChurnResponse.call(
+        connections.next(), KVGrpc.getRangeMethod(), request, this::answered, this::failed);
   }
 
   private void answered(RangeResponse page) {

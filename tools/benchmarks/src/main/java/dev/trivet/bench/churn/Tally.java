@@ -80,20 +80,17 @@ final class Tally {
             now.serverRssMiB(),
             failures,
             violations);
-    var _ = forget();
+    forget();
     return sample;
   }
 
-  /**
-   * Resets all counts except those of errors. Always returns true, because the wire needs a value.
-   */
-  boolean forget() {
+  /** Resets all counts except those of errors. */
+  void forget() {
     writes.reset();
     lists = 0;
     listsBegunAgain = 0;
     events = 0;
     compactions = 0;
-    return true;
   }
 
   /** The verdict from these samples and all errors. */

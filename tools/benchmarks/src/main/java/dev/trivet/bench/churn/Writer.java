@@ -20,7 +20,6 @@ import java.util.function.LongConsumer;
  * <p>Confined to the wire's thread.
  */
 final class Writer {
-  private static final String TXN = KVGrpc.getTxnMethod().getFullMethodName();
   private static final double UPDATES = 0.8;
 
   private final int number;
@@ -94,23 +93,21 @@ final class Writer {
           case DELETE -> Pods.delete(pod.key(), pod.modRevision());
         };
     long sentNanos = System.nanoTime();
-    connection.unary(
-        TXN,
-        request.toByteArray(),
-        new ChurnResponse<>(
-            TxnResponse.getDefaultInstance(),
-            TxnResponse::parseFrom,
-            response -> {
-              work.tally().wrote(System.nanoTime() - sentNanos);
-              answered(kind, pod, response);
-              work.free().accept(this);
-            },
-            failure -> {
-              work.tally().failed("a write: " + failure);
-              pod.isNotKnown();
-              connection = work.connections().next();
-              work.failed().accept(this);
-            }));
+    ChurnResponse.call(
+        connection,
+        KVGrpc.getTxnMethod(),
+        request,
+        response -> {
+          work.tally().wrote(System.nanoTime() - sentNanos);
+          answered(kind, pod, response);
+          work.free().accept(this);
+        },
+        failure -> {
+          work.tally().failed("a write: " + failure);
+          pod.isNotKnown();
+          connection = work.connections().next();
+          work.failed().accept(this);
+        });
   }
 
   private void answered(Kind kind, Pod pod, TxnResponse response) {

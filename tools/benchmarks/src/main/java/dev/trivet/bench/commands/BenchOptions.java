@@ -1,7 +1,7 @@
 package dev.trivet.bench.commands;
 
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Values;
 import dev.trivet.bench.LeaderOnly;
 import dev.trivet.bench.LoadReport;
 import dev.trivet.bench.Timing;
@@ -129,33 +129,25 @@ final class BenchOptions {
 
   static Struct json(LoadReport report) {
     return Struct.newBuilder()
-        .putFields("op", text(report.op()))
-        .putFields("clients", number(report.clients()))
-        .putFields("seconds", number(report.seconds()))
-        .putFields("operations", number((double) report.operations()))
-        .putFields("errors", number((double) report.errors()))
-        .putFields("ops_per_second", number(report.perSecond()))
-        .putFields("p50_ms", number(report.p50Millis()))
-        .putFields("p99_ms", number(report.p99Millis()))
-        .putFields("p999_ms", number(report.p999Millis()))
-        .putFields("max_ms", number(report.maxMillis()))
-        .putFields("server_cpu_us_per_op", number(report.serverCpuMicrosPerOp()))
-        .putFields("client_cpu_us_per_op", number(report.clientCpuMicrosPerOp()))
-        .putFields("server_rss_mib", number(report.serverRssMiB()))
-        .putFields("first_error", text(report.firstError()))
+        .putFields("op", Values.of(report.op()))
+        .putFields("clients", Values.of(report.clients()))
+        .putFields("seconds", Values.of(report.seconds()))
+        .putFields("operations", Values.of((double) report.operations()))
+        .putFields("errors", Values.of((double) report.errors()))
+        .putFields("ops_per_second", Values.of(report.perSecond()))
+        .putFields("p50_ms", Values.of(report.p50Millis()))
+        .putFields("p99_ms", Values.of(report.p99Millis()))
+        .putFields("p999_ms", Values.of(report.p999Millis()))
+        .putFields("max_ms", Values.of(report.maxMillis()))
+        .putFields("server_cpu_us_per_op", Values.of(report.serverCpuMicrosPerOp()))
+        .putFields("client_cpu_us_per_op", Values.of(report.clientCpuMicrosPerOp()))
+        .putFields("server_rss_mib", Values.of(report.serverRssMiB()))
+        .putFields("first_error", Values.of(report.firstError()))
         .build();
   }
 
   /** Formats operations per second for {@code -o value}. */
   static String rate(double perSecond) {
     return String.format(Locale.ROOT, "%.1f", perSecond);
-  }
-
-  static Value number(double number) {
-    return Value.newBuilder().setNumberValue(number).build();
-  }
-
-  static Value text(String text) {
-    return Value.newBuilder().setStringValue(text).build();
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.bench.commands;
 
+import com.google.protobuf.util.Values;
 import dev.trivet.bench.LoadReport;
 import dev.trivet.bench.S3Bench;
 import dev.trivet.bench.S3Bench.Operation;
@@ -143,8 +144,8 @@ final class BenchS3Command implements Callable<Integer> {
     output.show(
         () ->
             BenchOptions.json(report).toBuilder()
-                .putFields("size_bytes", BenchOptions.number((double) load.sizeBytes()))
-                .putFields("mib_per_second", BenchOptions.number(mibPerSecond)),
+                .putFields("size_bytes", Values.of((double) load.sizeBytes()))
+                .putFields("mib_per_second", Values.of(mibPerSecond)),
         () -> List.of(BenchOptions.rate(report.perSecond())),
         () ->
             table.row(

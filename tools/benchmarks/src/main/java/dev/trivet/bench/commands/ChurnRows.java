@@ -1,12 +1,11 @@
 package dev.trivet.bench.commands;
 
-import static dev.trivet.bench.commands.BenchOptions.number;
-import static dev.trivet.bench.commands.BenchOptions.text;
-
 import com.google.protobuf.Struct;
+import com.google.protobuf.util.Values;
 import dev.trivet.bench.churn.ChurnSample;
 import dev.trivet.bench.churn.ChurnVerdict;
 import dev.trivet.cli.output.Output;
+import java.util.List;
 import java.util.Locale;
 
 /** Prints each sample of a churn run as it arrives, and the run's verdict. */
@@ -36,14 +35,17 @@ final class ChurnRows {
   }
 
   void show(ChurnSample sample) {
-    if (output.isJson()) {
-      output.message(json(sample));
-      return;
-    }
-    if (output.isValue()) {
-      output.line(BenchOptions.rate(sample.writesPerSecond()));
-      return;
-    }
+    output.show(
+        () -> json(sample),
+        () -> List.of(BenchOptions.rate(sample.writesPerSecond())),
+        () -> print(sample));
+  }
+
+  void show(ChurnVerdict verdict) {
+    output.show(() -> json(verdict), List::of, () -> print(verdict));
+  }
+
+  private void print(ChurnSample sample) {
     if (!hasTitles) {
       hasTitles = true;
       output.line(TITLES);
@@ -67,14 +69,7 @@ final class ChurnRows {
             sample.violations()));
   }
 
-  void show(ChurnVerdict verdict) {
-    if (output.isJson()) {
-      output.message(json(verdict));
-      return;
-    }
-    if (output.isValue()) {
-      return;
-    }
+  private void print(ChurnVerdict verdict) {
     output.line(
         String.format(
             Locale.ROOT,
@@ -93,30 +88,30 @@ final class ChurnRows {
 
   private static Struct json(ChurnSample sample) {
     return Struct.newBuilder()
-        .putFields("seconds", number(sample.seconds()))
-        .putFields("writes_per_second", number(sample.writesPerSecond()))
-        .putFields("p50_ms", number(sample.p50Millis()))
-        .putFields("p99_ms", number(sample.p99Millis()))
-        .putFields("lists", number((double) sample.lists()))
-        .putFields("lists_begun_again", number((double) sample.listsBegunAgain()))
-        .putFields("events", number((double) sample.events()))
-        .putFields("compactions", number((double) sample.compactions()))
-        .putFields("disk_mib", number(sample.diskMiB()))
-        .putFields("largest_disk_mib", number(sample.largestDiskMiB()))
-        .putFields("server_rss_mib", number(sample.serverRssMiB()))
-        .putFields("errors", number((double) sample.failures()))
-        .putFields("violations", number((double) sample.violations()))
+        .putFields("seconds", Values.of(sample.seconds()))
+        .putFields("writes_per_second", Values.of(sample.writesPerSecond()))
+        .putFields("p50_ms", Values.of(sample.p50Millis()))
+        .putFields("p99_ms", Values.of(sample.p99Millis()))
+        .putFields("lists", Values.of((double) sample.lists()))
+        .putFields("lists_begun_again", Values.of((double) sample.listsBegunAgain()))
+        .putFields("events", Values.of((double) sample.events()))
+        .putFields("compactions", Values.of((double) sample.compactions()))
+        .putFields("disk_mib", Values.of(sample.diskMiB()))
+        .putFields("largest_disk_mib", Values.of(sample.largestDiskMiB()))
+        .putFields("server_rss_mib", Values.of(sample.serverRssMiB()))
+        .putFields("errors", Values.of((double) sample.failures()))
+        .putFields("violations", Values.of((double) sample.violations()))
         .build();
   }
 
   private static Struct json(ChurnVerdict verdict) {
     return Struct.newBuilder()
-        .putFields("disk_growth", number(verdict.diskGrowth()))
-        .putFields("rss_growth", number(verdict.rssGrowth()))
-        .putFields("errors", number((double) verdict.failures()))
-        .putFields("violations", number((double) verdict.violations()))
-        .putFields("first_error", text(verdict.firstFailure()))
-        .putFields("first_violation", text(verdict.firstViolation()))
+        .putFields("disk_growth", Values.of(verdict.diskGrowth()))
+        .putFields("rss_growth", Values.of(verdict.rssGrowth()))
+        .putFields("errors", Values.of((double) verdict.failures()))
+        .putFields("violations", Values.of((double) verdict.violations()))
+        .putFields("first_error", Values.of(verdict.firstFailure()))
+        .putFields("first_violation", Values.of(verdict.firstViolation()))
         .build();
   }
 }

@@ -10,7 +10,6 @@ import dev.trivet.proto.cli.SiteBenchRow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,7 +60,8 @@ public final class SiteBench {
   private final List<Site.Visitor> visitors;
 
   /** The problems of the running row. */
-  @GuardedBy("this") private SiteBenchRow.Builder problems = SiteBenchRow.newBuilder();
+  @GuardedBy("this")
+  private SiteBenchRow.Builder problems = SiteBenchRow.newBuilder();
 
   private SiteBench(SiteLoad load, List<Path> replicas) {
     this.load = load;
@@ -82,7 +82,7 @@ public final class SiteBench {
             ? List.of(Request.values())
             : load.rows().stream().map(Request::parse).distinct().sorted().toList();
     try (Workspace root = Workspace.in(load.mounts().getFirst())) {
-      SiteBench bench = new SiteBench(load, replicas(load.mounts(), root));
+      SiteBench bench = new SiteBench(load, root.through(load.mounts()));
       bench.site.install();
       if (load.warmUp().isPositive()) {
         for (Request row : rows.reversed()) {
@@ -95,19 +95,6 @@ public final class SiteBench {
     } catch (IOException | UncheckedIOException e) {
       throw ErrorCode.LOCAL_IO.exception("cannot measure in " + load.mounts() + ": " + e, e);
     }
-  }
-
-  private static List<Path> replicas(List<Path> mounts, Workspace root) {
-    List<Path> replicas = new ArrayList<>();
-    for (Path mount : mounts) {
-      replicas.add(mount.resolve(root.path().getFileName()));
-      if (!Files.isDirectory(replicas.getLast())) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "%s does not show the files of %s; name mounts of one file system"
-                .formatted(mount, mounts.getFirst()));
-      }
-    }
-    return replicas;
   }
 
   private SiteBenchRow measure(Request row, Duration duration)

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 /** Receives a call's results. Called on the client's thread, so it must not block. */
 public interface Receiver {
   /** One response message. The buffer is valid until this returns. */
-  void message(ByteBuffer message);
+  default void message(ByteBuffer message) {}
 
   /**
    * The call has ended.

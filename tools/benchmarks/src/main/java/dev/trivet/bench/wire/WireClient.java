@@ -19,7 +19,11 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLParameters;
 
@@ -29,6 +33,7 @@ import javax.net.ssl.SSLParameters;
 public final class WireClient implements AutoCloseable {
   private static final int CONNECT_MILLIS = 5_000;
   private static final long CLOSE_SECONDS = 3;
+  private static final long POLL_MILLIS = 20;
 
   private final EventLoopGroup loop;
   private final Access access;
@@ -93,6 +98,15 @@ public final class WireClient implements AutoCloseable {
     return connection;
   }
 
+  /** Opens the given number of connections to each endpoint, round-robin. */
+  public List<WireConnection> connect(List<String> endpoints, int each) {
+    List<WireConnection> connections = new ArrayList<>();
+    for (int round = 0; round < each; round++) {
+      endpoints.forEach(endpoint -> connections.add(connect(endpoint)));
+    }
+    return connections;
+  }
+
   /** The node's certificate must match the host, as in the client library. */
   private void encrypt(SocketChannel channel, InetSocketAddress address) {
     SslContext encryption = access.encryption();
@@ -113,6 +127,19 @@ public final class WireClient implements AutoCloseable {
       throw new IllegalStateException("the load's thread failed", done.cause());
     }
     return done.getNow();
+  }
+
+  /** Like {@link #run}, for a task without a result. */
+  public void execute(Runnable work) throws InterruptedException {
+    var _ = run(Executors.callable(work));
+  }
+
+  /** Waits until the condition holds on the client's thread, but no longer than the limit. */
+  public void await(Callable<Boolean> condition, Duration limit) throws InterruptedException {
+    long untilNanos = System.nanoTime() + limit.toNanos();
+    while (!run(condition) && System.nanoTime() < untilNanos) {
+      Thread.sleep(POLL_MILLIS);
+    }
   }
 
   /** Runs a task on the client's thread after a delay, unless the client is closed first. */

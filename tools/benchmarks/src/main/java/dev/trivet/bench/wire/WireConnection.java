@@ -90,7 +90,7 @@ public final class WireConnection extends ByteToMessageDecoder {
    * @param method "package.Service/Method", as generated code names it
    */
   public void unary(String method, byte[] message, Receiver receiver) {
-    WireCall call = begin(method, receiver);
+    WireCall call = open(method, receiver);
     if (call != null) {
       sendMessage(call, message, true);
     }
@@ -98,10 +98,6 @@ public final class WireConnection extends ByteToMessageDecoder {
 
   /** Begins a call on which messages are sent until it ends; null if the connection is broken. */
   public @Nullable WireCall open(String method, Receiver receiver) {
-    return begin(method, receiver);
-  }
-
-  private @Nullable WireCall begin(String method, Receiver receiver) {
     if (context == null || !broken.isEmpty()) {
       receiver.ended(broken.isEmpty() ? "not connected" : broken);
       return null;
