@@ -213,12 +213,10 @@ public final class Daemon implements AutoCloseable {
     checkProgress(run(IMAGE_TIMEOUT, http -> read(http.send("POST", path, NO_BODY))), path);
   }
 
-  /** Streams an image to another daemon, like {@code docker save | docker load}. */
-  public void copyImage(String image, Daemon target) {
-    var _ = transferImage(image, target);
-  }
-
-  /** Like {@link #copyImage}, and returns the image's name or id on the target. */
+  /**
+   * Streams an image to another daemon, like {@code docker save | docker load}, and returns its
+   * name or id there.
+   */
   public String transferImage(String image, Daemon target) {
     String from = "/images/" + image + "/get";
     String to = "/images/load?quiet=1";

@@ -74,7 +74,7 @@ final class DaemonTest {
     Daemon source = playing(OK + "Content-Length: 3\r\n\r\ntar");
     Daemon target = playing(OK + "\r\n{\"errorDetail\":{\"message\":\"no space left\"}}\r\n");
 
-    assertThatThrownBy(() -> source.copyImage("trivet:1", target))
+    assertThatThrownBy(() -> source.transferImage("trivet:1", target))
         .hasMessageEndingWith("no space left");
   }
 

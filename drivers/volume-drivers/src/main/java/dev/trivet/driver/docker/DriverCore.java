@@ -75,7 +75,7 @@ public final class DriverCore implements AutoCloseable {
 
   /** Whether a volume can have this name. Such a name stays inside the mount directory. */
   public static boolean isVolumeName(String name) {
-    return VolumeDriver.isValidName(name);
+    return VolumeDriver.NAME.matcher(name).matches();
   }
 
   SoleMounts soleMounts() {

@@ -56,7 +56,7 @@ final class KnownVolumes implements AutoCloseable {
     try (InputStream in = Files.newInputStream(file)) {
       String text = new String(in.readNBytes(MAX_FILE_BYTES), US_ASCII);
       return new KnownVolumes(
-          file, text.lines().filter(VolumeDriver::isValidName).limit(MAX_NAMES).toList());
+          file, text.lines().filter(DriverCore::isVolumeName).limit(MAX_NAMES).toList());
     } catch (NoSuchFileException _) {
       return new KnownVolumes(file, List.of());
     } catch (IOException e) {
@@ -79,7 +79,7 @@ final class KnownVolumes implements AutoCloseable {
   }
 
   synchronized void add(String name) {
-    if (!names.contains(name) && VolumeDriver.isValidName(name)) {
+    if (!names.contains(name) && DriverCore.isVolumeName(name)) {
       if (names.size() < MAX_NAMES) {
         names.add(name);
         isDirty = true;

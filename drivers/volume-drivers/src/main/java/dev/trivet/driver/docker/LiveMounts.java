@@ -128,28 +128,12 @@ final class LiveMounts {
    * Reverses one Mount of the id, and ends the mount if it was the last. An unknown id is ignored.
    */
   void unmount(String volume, String id, CallDeadline deadline) {
-    CompletableFuture<Boolean> closing;
-    synchronized (this) {
-      LiveMount mount = byVolume.get(volume);
-      if (mount == null || !mount.removeUser(id)) {
-        return;
-      }
-      closing = beginClosing(mount);
-    }
-    deadline.await(closing, "unmounting volume " + volume);
+    closeIf(volume, deadline, mount -> mount.removeUser(id));
   }
 
   /** Ends a mount whatever its users. One that is still being made ends after the grace period. */
   void unmountAll(String volume, CallDeadline deadline) {
-    CompletableFuture<Boolean> closing;
-    synchronized (this) {
-      LiveMount mount = byVolume.get(volume);
-      if (mount == null || !(mount.isOpen() || mount.isResumed)) {
-        return;
-      }
-      closing = beginClosing(mount);
-    }
-    deadline.await(closing, "unmounting volume " + volume);
+    closeIf(volume, deadline, mount -> mount.isOpen() || mount.isResumed);
   }
 
   /**
@@ -158,15 +142,25 @@ final class LiveMounts {
    * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE if it has one
    */
   void release(String volume, CallDeadline deadline) {
+    closeIf(
+        volume,
+        deadline,
+        mount -> {
+          if (mount.isOpen() && mount.hasUsers()) {
+            throw ErrorCode.VOLUME_IN_USE.exception(
+                "volume " + volume + " has " + mount.countUsers() + " users on this server");
+          }
+          return mount.isOpen();
+        });
+  }
+
+  /** Ends the volume's mount if there is one, and the test, which runs under the lock, says so. */
+  private void closeIf(String volume, CallDeadline deadline, Predicate<LiveMount> mustEnd) {
     CompletableFuture<Boolean> closing;
     synchronized (this) {
       LiveMount mount = byVolume.get(volume);
-      if (mount == null || !mount.isOpen()) {
+      if (mount == null || !mustEnd.test(mount)) {
         return;
-      }
-      if (mount.hasUsers()) {
-        throw ErrorCode.VOLUME_IN_USE.exception(
-            "volume " + volume + " has " + mount.countUsers() + " users on this server");
       }
       closing = beginClosing(mount);
     }

@@ -37,7 +37,7 @@ final class VolumeDriver {
   private static final int MOST_CALLS = 64;
 
   /** Docker's own rule. It also keeps a name inside its directory. */
-  private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
+  static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
 
   private final VolumeCatalog volumes;
   private final LiveMounts mounts;
@@ -279,10 +279,6 @@ final class VolumeDriver {
     }
   }
 
-  static boolean isValidName(String name) {
-    return NAME.matcher(name).matches();
-  }
-
   private <T> T within(CallDeadline deadline, String what, Supplier<T> task) {
     if (!calls.tryAcquire()) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception(
@@ -295,7 +291,7 @@ final class VolumeDriver {
 
   private static String name(Json request) {
     String name = request.text("Name");
-    if (!isValidName(name)) {
+    if (!DriverCore.isVolumeName(name)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "volume name '" + name + "' is not of the form " + NAME);
     }

@@ -379,13 +379,9 @@ public final class Adoption {
   private boolean hasOneWriter(String name) {
     try (ClusterConnection cluster = new ClusterConnection(session, deployment)) {
       var _ = cluster.logIn();
-      var volume = cluster.client().volumes().get(name);
-      return !volume.getShared() && !volume.getSpares();
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
-        throw e;
-      }
-      return false;
+      return ClusterConnection.findVolume(cluster.client().volumes(), name)
+          .filter(volume -> !volume.getShared() && !volume.getSpares())
+          .isPresent();
     }
   }
 

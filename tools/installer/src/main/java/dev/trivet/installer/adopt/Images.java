@@ -30,7 +30,7 @@ final class Images {
                   .progress()
                   .change(
                       "copy %s to %s".formatted(name, server),
-                      () -> session.manager().copyImage(name, daemon));
+                      () -> session.manager().transferImage(name, daemon));
             }
           }
         });

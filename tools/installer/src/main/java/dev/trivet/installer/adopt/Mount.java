@@ -1,5 +1,6 @@
 package dev.trivet.installer.adopt;
 
+import dev.trivet.client.ByteSize;
 import dev.trivet.docker.http.Json;
 import java.nio.file.Path;
 import java.util.List;
@@ -82,7 +83,7 @@ record Mount(String type, String source, String target, boolean isReadOnly, Json
   static Json tmpfs(String target, String size) {
     Json item = Json.object().put("type", "tmpfs").put("target", target);
     if (!size.isEmpty()) {
-      item.child("tmpfs").put("size", Settings.bytes(size));
+      item.child("tmpfs").put("size", ByteSize.parse(size));
     }
     return item;
   }

@@ -3,6 +3,7 @@ package dev.trivet.installer.adopt;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.proto.api.ClusterSpace;
 import dev.trivet.proto.api.CreateVolumeRequest;
@@ -37,15 +38,7 @@ final class NewVolumes implements AutoCloseable {
   }
 
   boolean exists(String volume) {
-    try {
-      var _ = client.volumes().get(volume);
-      return true;
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
-        throw e;
-      }
-      return false;
-    }
+    return ClusterConnection.findVolume(client.volumes(), volume).isPresent();
   }
 
   /** Fails if the copies would not fit. Those of an earlier run have their space already. */

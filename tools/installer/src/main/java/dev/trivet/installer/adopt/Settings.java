@@ -187,7 +187,8 @@ final class Settings {
       Object converted =
           switch (resource) {
             case "pids" -> Long.valueOf(text);
-            case "memory" -> bytes(text) % (1 << 20) == 0 ? (bytes(text) >> 20) + "M" : text;
+            case "memory" ->
+                ByteSize.parse(text) % (1 << 20) == 0 ? (ByteSize.parse(text) >> 20) + "M" : text;
             default -> text;
           };
       service.target.child("deploy", "resources", kind).put(resource, converted);
@@ -238,10 +239,6 @@ final class Settings {
         .filter(parts -> parts.length == 2)
         .forEach(parts -> entries.put(parts[0], parts[1]));
     return entries;
-  }
-
-  static long bytes(String size) {
-    return ByteSize.parse(size);
   }
 
   private static boolean isEmpty(Json value) {

@@ -14,6 +14,7 @@ import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.installer.deployment.Secrets;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.installer.deployment.Users;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,14 +104,7 @@ public final class RepositorySetup {
         .progress()
         .change(
             "give the user " + user + " a new password and the root role",
-            () -> {
-              if (access.users().contains(user)) {
-                access.changePassword(user, password);
-              } else {
-                access.addUser(user, password);
-              }
-              access.grantRole(user, ROOT);
-            });
+            () -> Users.makeRoot(access, user, password));
     return password;
   }
 

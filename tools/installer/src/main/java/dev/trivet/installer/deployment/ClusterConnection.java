@@ -1,12 +1,14 @@
 package dev.trivet.installer.deployment;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.client.Volumes;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.SshTunnel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.pki.Pem;
 import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.log.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +115,18 @@ public final class ClusterConnection implements AutoCloseable {
 
   public ClusterStatusResponse status() {
     return client().cluster().status();
+  }
+
+  /** Empty if the cluster has no such volume. */
+  public static Optional<VolumeRecord> findVolume(Volumes volumes, String name) {
+    try {
+      return Optional.of(volumes.get(name));
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
+        throw e;
+      }
+      return Optional.empty();
+    }
   }
 
   private void trust(TrivetClient.Builder builder) {

@@ -99,11 +99,7 @@ public final class RepositoryServices {
     secrets.forEach(
         (option, name) -> {
           arguments.add("--" + option + "=/run/secrets/" + option);
-          mounts.add(
-              Json.object()
-                  .put("SecretID", ids.getOrDefault(name, ""))
-                  .put("SecretName", name)
-                  .put("File", Map.of("Name", option, "UID", "0", "GID", "0", "Mode", 0400)));
+          mounts.add(SecretReader.reference(ids.getOrDefault(name, ""), name, option));
         });
     Consumer<ServiceEditor> configure =
         service -> {

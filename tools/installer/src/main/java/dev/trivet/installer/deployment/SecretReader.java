@@ -46,13 +46,7 @@ public final class SecretReader {
       return Map.of();
     }
     List<Json> mounts = new ArrayList<>();
-    ids.forEach(
-        (name, id) ->
-            mounts.add(
-                Json.object()
-                    .put("SecretID", id)
-                    .put("SecretName", name)
-                    .put("File", Map.of("Name", name, "UID", "0", "GID", "0", "Mode", 0400))));
+    ids.forEach((name, id) -> mounts.add(reference(id, name, name)));
     String managerId = session.managerId();
     requireUsable(session, managerId);
     try (HelperTask helper =
@@ -71,6 +65,14 @@ public final class SecretReader {
       ids.keySet().forEach(name -> contents.put(name, run(program, session.manager(), task, name)));
       return contents;
     }
+  }
+
+  /** An item of a container's secrets, which only root can read as this file. */
+  static Json reference(String id, String name, String file) {
+    return Json.object()
+        .put("SecretID", id)
+        .put("SecretName", name)
+        .put("File", Map.of("Name", file, "UID", "0", "GID", "0", "Mode", 0400));
   }
 
   /** After the swarm has elected a leader, a server's state is unknown until it reports again. */

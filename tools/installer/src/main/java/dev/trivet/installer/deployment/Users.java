@@ -43,12 +43,7 @@ public final class Users {
         .change(
             "create the user root and enable authentication",
             () -> {
-              if (access.users().contains(ROOT)) {
-                access.changePassword(ROOT, rootPassword);
-              } else {
-                access.addUser(ROOT, rootPassword);
-              }
-              access.grantRole(ROOT, ROOT);
+              makeRoot(access, ROOT, rootPassword);
               access.enable();
             });
     List<String> foreign = new ArrayList<>(access.users());
@@ -59,6 +54,16 @@ public final class Users {
           "authentication is on now, but these users and keys were there before: %s; remove them if they are not yours, and run the command again"
               .formatted(String.join(", ", foreign)));
     }
+  }
+
+  /** Gives a user, who need not exist yet, this password and the root role. */
+  public static void makeRoot(Access access, String user, String password) {
+    if (access.users().contains(user)) {
+      access.changePassword(user, password);
+    } else {
+      access.addUser(user, password);
+    }
+    access.grantRole(user, ROOT);
   }
 
   /** The driver may create volumes, and owns those. */

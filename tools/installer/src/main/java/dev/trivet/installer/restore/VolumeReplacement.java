@@ -2,7 +2,7 @@ package dev.trivet.installer.restore;
 
 import dev.trivet.client.Volumes;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UndeleteVolume;
@@ -158,13 +158,6 @@ final class VolumeReplacement {
   }
 
   private Optional<VolumeRecord> find(String volume) {
-    try {
-      return Optional.of(volumes.get(volume));
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
-        throw e;
-      }
-      return Optional.empty();
-    }
+    return ClusterConnection.findVolume(volumes, volume);
   }
 }
