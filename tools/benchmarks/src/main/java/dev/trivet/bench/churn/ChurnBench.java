@@ -87,16 +87,13 @@ public final class ChurnBench {
                 KVGrpc.getDeleteRangeMethod(),
                 request,
                 answer -> revision.complete(answer.getHeader().getRevision()),
-                failure -> revision.completeExceptionally(unprepared(failure))));
+                failure ->
+                    revision.completeExceptionally(ErrorCode.UNREACHABLE.exception(failure))));
     try {
       return revision.get(PREPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
       throw ErrorCode.UNREACHABLE.exception("failed to delete the keys of an earlier run", e);
     }
-  }
-
-  private static RuntimeException unprepared(String failure) {
-    return ErrorCode.UNREACHABLE.exception(failure);
   }
 
   private void watch(long empty) throws InterruptedException {

@@ -1,5 +1,6 @@
 package dev.trivet.bench.churn;
 
+import com.google.common.math.Quantiles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -63,11 +64,7 @@ public record ChurnVerdict(
 
   /** 0 if there is none. */
   private static double median(List<ChurnSample> samples, ToDoubleFunction<ChurnSample> figure) {
-    double[] sorted = samples.stream().mapToDouble(figure).sorted().toArray();
-    int middle = sorted.length / 2;
-    if (sorted.length == 0) {
-      return 0;
-    }
-    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+    double[] figures = samples.stream().mapToDouble(figure).toArray();
+    return figures.length == 0 ? 0 : Quantiles.median().computeInPlace(figures);
   }
 }
