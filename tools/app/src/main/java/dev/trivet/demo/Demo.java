@@ -39,7 +39,6 @@ final class Demo implements AutoCloseable {
   private final Narrator narrator;
   private final TrivetClient client;
   private final List<Act> acts;
-  private final List<Act> begun = new ArrayList<>();
 
   Demo(LocalCluster cluster, DemoPidFile kept, Narrator narrator) {
     this.cluster = cluster;
@@ -51,7 +50,9 @@ final class Demo implements AutoCloseable {
 
   void run() throws IOException, InterruptedException {
     startNodes();
-    before();
+    for (Act act : acts) {
+      act.before();
+    }
     Writers writers = new Writers(client.keys());
     SeenEvents seen = new SeenEvents();
     try (Watch watch = client.watch(everyNumber(), seen::add)) {
@@ -74,23 +75,8 @@ final class Demo implements AutoCloseable {
         KeyProof.faults(writers, client.keys()));
     narrator.check(
         "the watch delivered each write once, in order", seen.faults(writers.acknowledged()));
-    for (Act act : begun) {
-      act.after();
-    }
-  }
-
-  /** An act that this build or machine does not support is reported and skipped. */
-  private void before() throws IOException, InterruptedException {
     for (Act act : acts) {
-      try {
-        act.before();
-        begun.add(act);
-      } catch (TrivetException e) {
-        if (e.code() != ErrorCode.UNIMPLEMENTED) {
-          throw e;
-        }
-        narrator.say("skipped: " + e.getMessage());
-      }
+      act.after();
     }
   }
 

@@ -3,17 +3,16 @@ package dev.trivet.demo;
 import dev.trivet.common.PrivateDirectory;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.mount.kernel.Mounts;
+import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /**
  * Records a demo's processes in a file in its directory, one line "ROLE PID START" each. START is
@@ -137,17 +136,11 @@ final class DemoPidFile {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a volume is still mounted at " + Mounts.below(folder));
     }
-    List<Path> paths;
-    try (Stream<Path> walk = Files.walk(folder)) {
-      // The marker file is deleted after all others, so a half-deleted directory is still
-      // recognized.
-      paths =
-          walk.sorted(Comparator.reverseOrder())
-              .filter(path -> !path.equals(file) && !path.equals(folder))
-              .toList();
-    }
-    for (Path path : paths) {
-      Files.deleteIfExists(path);
+    // The marker file is deleted after all others, so a half-deleted directory is still recognized.
+    for (Path path : Directories.deepestFirst(folder)) {
+      if (!path.equals(file) && !path.equals(folder)) {
+        Files.deleteIfExists(path);
+      }
     }
     Files.deleteIfExists(file);
     Files.deleteIfExists(folder);

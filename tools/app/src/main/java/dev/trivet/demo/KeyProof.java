@@ -2,10 +2,8 @@ package dev.trivet.demo;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.Keys;
-import dev.trivet.client.Prefixes;
+import dev.trivet.client.Query;
 import dev.trivet.proto.etcd.KeyValue;
-import dev.trivet.proto.etcd.RangeRequest;
-import dev.trivet.proto.etcd.RangeResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,7 +13,6 @@ import java.util.Map;
 final class KeyProof {
   private static final int PAGE = 1_000;
   private static final int MOST_FAULTS = 5;
-  private static final ByteString AFTER = ByteString.copyFrom(new byte[] {0});
 
   private final Writers writers;
   private final List<String> faults = new ArrayList<>();
@@ -37,26 +34,7 @@ final class KeyProof {
   /** Every key of the writers, at one revision. */
   private static Map<ByteString, KeyValue> all(Keys keys) {
     Map<ByteString, KeyValue> found = new HashMap<>();
-    ByteString prefix = ByteString.copyFromUtf8(Writers.PREFIX);
-    ByteString from = prefix;
-    long revision = 0;
-    boolean isMore = true;
-    while (isMore) {
-      RangeResponse page =
-          keys.range(
-              RangeRequest.newBuilder()
-                  .setKey(from)
-                  .setRangeEnd(Prefixes.end(prefix))
-                  .setLimit(PAGE)
-                  .setRevision(revision)
-                  .build());
-      for (KeyValue pair : page.getKvsList()) {
-        found.put(pair.getKey(), pair);
-        from = pair.getKey().concat(AFTER);
-      }
-      revision = revision == 0 ? page.getHeader().getRevision() : revision;
-      isMore = page.getMore();
-    }
+    keys.stream(Query.prefix(Writers.PREFIX), PAGE).forEach(pair -> found.put(pair.getKey(), pair));
     return found;
   }
 

@@ -4,7 +4,8 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.CharMatcher;
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
 import dev.trivet.api.auth.TokenKind;
 import dev.trivet.api.edge.RequestLimits;
 import dev.trivet.api.port.http.CrossOrigin;
@@ -378,17 +379,11 @@ final class ServeCommand implements Callable<Integer> {
   private static Struct message(List<Setting> settings) {
     Struct.Builder message = Struct.newBuilder();
     for (Setting setting : settings) {
-      Struct.Builder told =
-          Struct.newBuilder()
-              .putFields("value", text(setting.value()))
-              .putFields("origin", text(setting.origin()));
-      message.putFields(setting.name(), Value.newBuilder().setStructValue(told).build());
+      Struct told =
+          Structs.of("value", Values.of(setting.value()), "origin", Values.of(setting.origin()));
+      message.putFields(setting.name(), Values.of(told));
     }
     return message.build();
-  }
-
-  private static Value text(String text) {
-    return Value.newBuilder().setStringValue(text).build();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.trivet.logs;
 
+import com.google.gson.JsonObject;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -50,17 +51,17 @@ record LogLine(
   }
 
   private String json() {
-    StringBuilder line = new StringBuilder("{");
-    field(line, "time", TIME.format(time));
-    field(line.append(','), "level", level.toString());
-    field(line.append(','), "node", node);
-    field(line.append(','), "event", event);
-    field(line.append(','), "logger", logger);
-    field(line.append(','), "message", message);
+    JsonObject line = new JsonObject();
+    line.addProperty("time", TIME.format(time));
+    line.addProperty("level", level.toString());
+    line.addProperty("node", node);
+    line.addProperty("event", event);
+    line.addProperty("logger", logger);
+    line.addProperty("message", message);
     if (!error.isEmpty()) {
-      field(line.append(','), "error", error);
+      line.addProperty("error", error);
     }
-    return line.append('}').toString();
+    return line.toString();
   }
 
   /** The event id of a statement that has no explicit one, such as a library's. */
@@ -96,27 +97,5 @@ record LogLine(
 
   private static String oneLine(String text) {
     return text.replaceAll("\\s*[\\r\\n]+\\s*", " | ");
-  }
-
-  private static void field(StringBuilder line, String key, String value) {
-    line.append('"').append(key).append("\":\"");
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      switch (c) {
-        case '"' -> line.append("\\\"");
-        case '\\' -> line.append("\\\\");
-        case '\n' -> line.append("\\n");
-        case '\r' -> line.append("\\r");
-        case '\t' -> line.append("\\t");
-        default -> {
-          if (c < ' ') {
-            line.append("\\u%04x".formatted((int) c));
-          } else {
-            line.append(c);
-          }
-        }
-      }
-    }
-    line.append('"');
   }
 }
