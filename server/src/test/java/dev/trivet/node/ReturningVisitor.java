@@ -3,13 +3,12 @@ package dev.trivet.node;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.trivet.peer.tls.Certificates;
+import dev.trivet.peer.tls.JdkContexts;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManager;
 
 /** An HTTP/2 client that resumes the TLS session of its last call if possible. */
 final class ReturningVisitor {
@@ -28,8 +27,7 @@ final class ReturningVisitor {
    */
   ReturningVisitor(Certificates own, String version, String address)
       throws GeneralSecurityException {
-    memory = SSLContext.getInstance(version);
-    memory.init(new KeyManager[] {own.keys()}, new TrustManager[] {own.trust()}, null);
+    memory = JdkContexts.of(own, version);
     port = Integer.parseInt(address.substring(address.indexOf(':') + 1));
   }
 

@@ -17,10 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,13 +40,7 @@ public final class Certificates {
   private String problem = "";
 
   private long lookedNanos = System.nanoTime();
-  private volatile Generation current;
-
-  /**
-   * One version of the files. Key aliases name generations, so that a handshake uses the same one
-   * throughout.
-   */
-  record Generation(long number, TlsKeyMaterial material, @Nullable Generation before) {}
+  private volatile TlsKeyMaterial current;
 
   /** The attributes by which a changed file is detected. */
   private record Stamp(long millis, long size, String identity) {}
@@ -58,7 +50,7 @@ public final class Certificates {
     this.files = files;
     this.clock = clock;
     this.stamps = stamps;
-    this.current = new Generation(1, first, null);
+    this.current = first;
   }
 
   /**
@@ -80,7 +72,7 @@ public final class Certificates {
 
   /** The earliest expiry in the current certificate chain. */
   public Instant expiry() {
-    return current().material().chain().stream()
+    return current().chain().stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Comparator.naturalOrder())
         .orElseThrow();
@@ -91,7 +83,7 @@ public final class Certificates {
    * that signed the chain. Of several versions of that CA, the one that lasts longest counts.
    */
   public X509Certificate firstToExpire() {
-    TlsKeyMaterial material = current().material();
+    TlsKeyMaterial material = current();
     Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
     X509ExtendedTrustManager trust = material.trust();
     X500Principal issuer = material.chain().getLast().getIssuerX500Principal();
@@ -102,34 +94,10 @@ public final class Certificates {
     return Stream.concat(material.chain().stream(), authority.stream()).min(byExpiry).orElseThrow();
   }
 
-  /** A key manager that presents the current certificate, as a client or a server. */
-  public X509ExtendedKeyManager keys() {
-    return new LiveKeys(this);
-  }
-
-  /**
-   * A trust manager that accepts certificates signed by the current CA.
-   *
-   * @throws IllegalStateException if no CA is configured
-   */
-  public X509ExtendedTrustManager trust() {
-    if (!isMutual()) {
-      throw new IllegalStateException("no authority is given");
-    }
-    return new LiveTrust(this);
-  }
-
-  /** The current generation, reloaded if the files have changed. */
-  Generation current() {
+  /** The content of the files, which is a new object after each change. */
+  TlsKeyMaterial current() {
     look();
     return current;
-  }
-
-  /** The generation with this number, or the current one if it is no longer retained. */
-  Generation numbered(long number) {
-    Generation newest = current;
-    Generation before = newest.before();
-    return before != null && before.number() == number ? before : newest;
   }
 
   private synchronized void look() {
@@ -148,10 +116,7 @@ public final class Certificates {
       // permission change or the passing of time.
       stamps = seen;
       problem = "";
-      Generation old = current;
-      current =
-          new Generation(
-              old.number() + 1, changed, new Generation(old.number(), old.material(), null));
+      current = changed;
       LOG.info(
           getMarker("Certificates.certificate-was-read-again-it-is-valid-until"),
           "certificate {} was read again; it is valid until {}",

@@ -4,33 +4,35 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Uses a new TLS context for each generation of certificates. A client that resumes a session does
+ * Uses a new TLS context for each version of the certificates. A client that resumes a session does
  * not present its certificate again, so one whose CA is no longer trusted would be accepted as long
  * as it reconnects in time. A new context has no cached sessions, which forces a full handshake.
  */
 final class LiveContext extends SslContext {
   private final Certificates certificates;
-  private final Supplier<SslContext> contexts;
+  private final Function<TlsKeyMaterial, SslContext> contexts;
   private volatile Made made;
 
-  private record Made(long generation, SslContext context) {}
+  private record Made(TlsKeyMaterial material, SslContext context) {}
 
-  LiveContext(Certificates certificates, Supplier<SslContext> contexts) {
+  LiveContext(Certificates certificates, Function<TlsKeyMaterial, SslContext> contexts) {
     this.certificates = certificates;
     this.contexts = contexts;
-    this.made = new Made(certificates.current().number(), contexts.get());
+    TlsKeyMaterial first = certificates.current();
+    this.made = new Made(first, contexts.apply(first));
   }
 
+  @SuppressWarnings("ReferenceEquality") // Each version of the files is one object.
   private SslContext now() {
-    long generation = certificates.current().number();
+    TlsKeyMaterial material = certificates.current();
     Made known = made;
-    if (known.generation < generation) {
-      known = new Made(generation, contexts.get());
+    if (known.material != material) {
+      known = new Made(material, contexts.apply(material));
       made = known;
     }
     return known.context;

@@ -1,5 +1,7 @@
 package dev.trivet.peer.tls;
 
+import static java.util.Objects.requireNonNull;
+
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
@@ -25,30 +27,30 @@ public final class TlsContexts {
    */
   public static SslContext ofClientPort(Certificates certificates) {
     return new LiveContext(
-        certificates, () -> build(server(certificates).applicationProtocolConfig(HTTP_1_OR_2)));
+        certificates, material -> build(server(material).applicationProtocolConfig(HTTP_1_OR_2)));
   }
 
   /** Like the client port's, but it does not offer HTTP/2. */
   public static SslContext ofHttpPort(Certificates certificates) {
     return new LiveContext(
-        certificates, () -> build(server(certificates).applicationProtocolConfig(HTTP_1)));
+        certificates, material -> build(server(material).applicationProtocolConfig(HTTP_1)));
   }
 
   /** For the ports between nodes: callers must present a certificate. */
   public static SslContext ofPeerPort(Certificates certificates) {
-    return new LiveContext(certificates, () -> build(server(certificates)));
+    return new LiveContext(certificates, material -> build(server(material)));
   }
 
   /** For calls to other nodes: their certificates must be for the host that is called. */
   public static SslContext ofPeerChannel(Certificates certificates) {
     return new LiveContext(
         certificates,
-        () ->
+        material ->
             build(
                 GrpcSslContexts.configure(
                     SslContextBuilder.forClient()
-                        .keyManager(certificates.keys())
-                        .trustManager(certificates.trust())
+                        .keyManager(new SingleKey(material))
+                        .trustManager(requireNonNull(material.trust(), "no authority is given"))
                         .protocols(VERSIONS),
                     SslProvider.JDK)));
   }
@@ -62,12 +64,13 @@ public final class TlsContexts {
         protocols);
   }
 
-  private static SslContextBuilder server(Certificates certificates) {
+  private static SslContextBuilder server(TlsKeyMaterial material) {
     SslContextBuilder builder =
         GrpcSslContexts.configure(
-            SslContextBuilder.forServer(certificates.keys()).protocols(VERSIONS), SslProvider.JDK);
-    return certificates.isMutual()
-        ? builder.clientAuth(ClientAuth.REQUIRE).trustManager(certificates.trust())
+            SslContextBuilder.forServer(new SingleKey(material)).protocols(VERSIONS),
+            SslProvider.JDK);
+    return material.trust() != null
+        ? builder.clientAuth(ClientAuth.REQUIRE).trustManager(material.trust())
         : builder;
   }
 

@@ -94,22 +94,22 @@ final class CertificatesTest {
     authority.sign("new");
     Path certificate = Files.copy(authority.certificate("n1"), folder.resolve("used.pem"));
     Path key = Files.copy(authority.key("n1"), folder.resolve("used.key"));
-    X509ExtendedKeyManager keys =
-        Certificates.read(new TlsFiles(certificate, key, null), InstantSource.system()).keys();
-    String first = alias(keys);
+    Certificates live =
+        Certificates.read(new TlsFiles(certificate, key, null), InstantSource.system());
+    TlsKeyMaterial first = live.current();
 
     Files.writeString(certificate, "half a file");
     await()
         .during(Duration.ofSeconds(2))
         .atMost(PATIENCE)
-        .until(() -> names(keys, alias(keys)).contains("CN=n1"));
+        .until(() -> names(live.current()).contains("CN=n1"));
 
     Files.copy(authority.certificate("new"), certificate, REPLACE_EXISTING);
     Files.copy(authority.key("new"), key, REPLACE_EXISTING);
 
-    await().atMost(PATIENCE).until(() -> names(keys, alias(keys)).contains("CN=new"));
+    await().atMost(PATIENCE).until(() -> names(live.current()).contains("CN=new"));
     // A handshake that began before ends with what it began with.
-    assertThat(names(keys, first)).contains("CN=n1");
+    assertThat(names(first)).contains("CN=n1");
   }
 
   @Test
@@ -118,32 +118,29 @@ final class CertificatesTest {
     Path certificate = Files.copy(authority.certificate("n1"), folder.resolve("used.pem"));
     Path key = Files.copy(authority.key("n1"), folder.resolve("used.key"));
     AtomicReference<Duration> late = new AtomicReference<>(Duration.ZERO);
-    X509ExtendedKeyManager keys =
+    Certificates live =
         Certificates.read(
-                new TlsFiles(certificate, key, null), () -> Instant.now().minus(late.get()))
-            .keys();
+            new TlsFiles(certificate, key, null), () -> Instant.now().minus(late.get()));
     late.set(Duration.ofDays(20));
     Files.copy(authority.certificate("next"), certificate, REPLACE_EXISTING);
     Files.copy(authority.key("next"), key, REPLACE_EXISTING);
     await()
         .during(Duration.ofSeconds(2))
         .atMost(PATIENCE)
-        .until(() -> names(keys, alias(keys)).contains("CN=n1"));
+        .until(() -> names(live.current()).contains("CN=n1"));
 
     late.set(Duration.ZERO);
 
-    await().atMost(PATIENCE).until(() -> names(keys, alias(keys)).contains("CN=next"));
+    await().atMost(PATIENCE).until(() -> names(live.current()).contains("CN=next"));
   }
 
   private TlsFiles files(Path certificate, String key) {
     return new TlsFiles(certificate, authority.key(key), null);
   }
 
-  private static String alias(X509ExtendedKeyManager keys) {
-    return keys.chooseServerAlias("EC", null, null);
-  }
-
-  private static String names(X509ExtendedKeyManager keys, String alias) {
+  private static String names(TlsKeyMaterial material) {
+    X509ExtendedKeyManager keys = new SingleKey(material);
+    String alias = keys.chooseServerAlias("EC", null, null);
     X509Certificate own = keys.getCertificateChain(alias)[0];
     return own.getSubjectX500Principal().getName();
   }

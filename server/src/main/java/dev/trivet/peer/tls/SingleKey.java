@@ -9,24 +9,23 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Presents the current certificate. An alias is a generation's number. */
-final class LiveKeys extends X509ExtendedKeyManager {
-  private final Certificates certificates;
+/** Presents one certificate, whichever CAs the other side names. */
+final class SingleKey extends X509ExtendedKeyManager {
+  private final TlsKeyMaterial material;
 
-  LiveKeys(Certificates certificates) {
-    this.certificates = certificates;
+  SingleKey(TlsKeyMaterial material) {
+    this.material = material;
   }
 
   /**
    * The alias for a matching key type. The two TLS implementations spell types as "EC" and "EC_EC".
    */
   private @Nullable String alias(String... kinds) {
-    Certificates.Generation now = certificates.current();
-    String algorithm = now.material().key().getAlgorithm();
+    String algorithm = material.key().getAlgorithm();
     boolean isFit =
         Stream.of(kinds)
             .anyMatch(kind -> kind.equals(algorithm) || kind.startsWith(algorithm + "_"));
-    return isFit ? Long.toString(now.number()) : null;
+    return isFit ? "own" : null;
   }
 
   @Override
@@ -70,15 +69,11 @@ final class LiveKeys extends X509ExtendedKeyManager {
 
   @Override
   public X509Certificate[] getCertificateChain(String alias) {
-    return named(alias).chain().toArray(X509Certificate[]::new);
+    return material.chain().toArray(X509Certificate[]::new);
   }
 
   @Override
   public PrivateKey getPrivateKey(String alias) {
-    return named(alias).key();
-  }
-
-  private TlsKeyMaterial named(String alias) {
-    return certificates.numbered(Long.parseLong(alias)).material();
+    return material.key();
   }
 }
