@@ -1,8 +1,8 @@
 package dev.trivet.filelocks;
 
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerCall;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.sessions.LeaderLocksGrpc;
@@ -15,7 +15,6 @@ import io.grpc.BindableService;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -78,32 +77,7 @@ public final class LockForwarding implements LockDecisions {
     if (leader == null) {
       return CompletableFuture.failedFuture(ErrorCode.NO_LEADER.exception());
     }
-    CompletableFuture<A> result = new CompletableFuture<>();
-    StreamObserver<A> observer =
-        new StreamObserver<>() {
-          @Override
-          public void onNext(A response) {
-            result.complete(response);
-          }
-
-          @Override
-          public void onError(Throwable failure) {
-            TrivetException there = PeerErrors.thrownThere(failure);
-            result.completeExceptionally(
-                there != null
-                    ? there
-                    : ErrorCode.OUTCOME_UNKNOWN.exception(
-                        leader.name() + " did not respond: " + failure.getMessage(), failure));
-          }
-
-          @Override
-          public void onCompleted() {}
-        };
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(limit);
-    Context.ROOT.run(
-        () ->
-            ClientCalls.asyncUnaryCall(
-                peers.channel(leader).newCall(method, options), request, observer));
-    return result;
+    return new PeerCall(peers, leader, CallOptions.DEFAULT.withDeadlineAfter(limit), Context.ROOT)
+        .start(method, request, ErrorCode.OUTCOME_UNKNOWN, "did not respond");
   }
 }

@@ -1,38 +1,35 @@
 package dev.trivet.extents.placement;
 
 import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerCall;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.proto.peer.ExtentStatRequest;
 import dev.trivet.proto.peer.ExtentStatResponse;
 import dev.trivet.proto.peer.ExtentsGrpc;
 import dev.trivet.state.entry.ExtentId;
+import io.grpc.CallOptions;
 import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Asks other members about their extents and their disks. */
 public final class PeerStats {
-  private static final long TIMEOUT_SECONDS = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private PeerStats() {}
 
   /** Completes within three seconds: with the response, or with nothing after a failure. */
   public static CompletableFuture<Optional<ExtentStatResponse>> call(
       PeerNetwork network, Member member, ExtentStatRequest request) {
-    Collector collector = new Collector();
-    // The call may outlive the client's request that caused it.
-    Context.ROOT.run(
-        () ->
-            ExtentsGrpc.newStub(network.channel(member))
-                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .stat(request, collector));
-    return collector.result;
+    return new PeerCall(
+            network, member, CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT), Context.ROOT)
+        .start(ExtentsGrpc.getStatMethod(), request)
+        .handle((response, _) -> Optional.ofNullable(response));
   }
 
   /** Asks members concurrently, and returns the responses that arrive. */
@@ -53,24 +50,5 @@ public final class PeerStats {
         .filter(flags::get)
         .mapToObj(ids::get)
         .collect(Collectors.toSet());
-  }
-
-  private static final class Collector implements StreamObserver<ExtentStatResponse> {
-    final CompletableFuture<Optional<ExtentStatResponse>> result = new CompletableFuture<>();
-
-    @Override
-    public void onNext(ExtentStatResponse response) {
-      result.complete(Optional.of(response));
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      result.complete(Optional.empty());
-    }
-
-    @Override
-    public void onCompleted() {
-      result.complete(Optional.empty());
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.replicate.transport;
 
+import dev.trivet.peer.FirstResponse;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.peer.PeerServer;
@@ -21,7 +22,6 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -164,14 +164,14 @@ public final class RaftPort implements RaftServerRpc {
   @Override
   public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto request)
       throws IOException {
-    OneAnswer response = new OneAnswer();
+    FirstResponse<AppendEntriesReplyProto> response = new FirstResponse<>();
     ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call =
         channel(request.getServerRequest()).newCall(RaftWire.APPEND, within(APPEND_MILLIS));
     StreamObserver<AppendEntriesRequestProto> messages =
         ClientCalls.asyncBidiStreamingCall(call, response);
     try {
       messages.onNext(request);
-      AppendEntriesReplyProto reply = response.future.get();
+      AppendEntriesReplyProto reply = response.future().get();
       // Half-close only now: Ratis's own server drops the requests that it has not responded to by
       // then.
       messages.onCompleted();
@@ -182,26 +182,6 @@ public final class RaftPort implements RaftServerRpc {
       call.cancel("given up", e);
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("given up");
-    }
-  }
-
-  /** The first message of a stream. */
-  private static final class OneAnswer implements StreamObserver<AppendEntriesReplyProto> {
-    final CompletableFuture<AppendEntriesReplyProto> future = new CompletableFuture<>();
-
-    @Override
-    public void onNext(AppendEntriesReplyProto reply) {
-      future.complete(reply);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      future.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onCompleted() {
-      future.completeExceptionally(new IOException("the stream ended without a response"));
     }
   }
 

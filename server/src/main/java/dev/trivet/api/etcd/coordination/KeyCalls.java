@@ -5,6 +5,7 @@ import dev.trivet.api.auth.LastingAccess;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.etcd.KeyService;
 import dev.trivet.api.etcd.LeaseService;
+import dev.trivet.peer.FirstResponse;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.DeleteRangeResponse;
 import dev.trivet.proto.etcd.LeaseGrantRequest;
@@ -16,7 +17,6 @@ import dev.trivet.proto.etcd.RangeResponse;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
 import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -50,55 +50,33 @@ public final class KeyCalls {
   }
 
   RangeResponse range(RangeRequest request) {
-    Answer<RangeResponse> response = new Answer<>();
+    FirstResponse<RangeResponse> response = new FirstResponse<>();
     keys.range(request, response);
-    return response.await();
+    return Calls.await(response.future());
   }
 
   TxnResponse txn(TxnRequest request) {
-    Answer<TxnResponse> response = new Answer<>();
+    FirstResponse<TxnResponse> response = new FirstResponse<>();
     keys.txn(request, response);
-    return response.await();
+    return Calls.await(response.future());
   }
 
   DeleteRangeResponse delete(DeleteRangeRequest request) {
-    Answer<DeleteRangeResponse> response = new Answer<>();
+    FirstResponse<DeleteRangeResponse> response = new FirstResponse<>();
     keys.deleteRange(request, response);
-    return response.await();
+    return Calls.await(response.future());
   }
 
   /** Grants a lease and returns its id. */
   long grant(long seconds) {
-    Answer<LeaseGrantResponse> response = new Answer<>();
+    FirstResponse<LeaseGrantResponse> response = new FirstResponse<>();
     leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build(), response);
-    return response.await().getID();
+    return Calls.await(response.future()).getID();
   }
 
   void revoke(long lease) {
-    Answer<LeaseRevokeResponse> response = new Answer<>();
+    FirstResponse<LeaseRevokeResponse> response = new FirstResponse<>();
     leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build(), response);
-    var _ = response.await();
-  }
-
-  /** Receives the response of a unary method. */
-  private static final class Answer<A> implements StreamObserver<A> {
-    private final CompletableFuture<A> future = new CompletableFuture<>();
-
-    A await() {
-      return Calls.await(future);
-    }
-
-    @Override
-    public void onNext(A value) {
-      future.complete(value);
-    }
-
-    @Override
-    public void onError(Throwable thrown) {
-      future.completeExceptionally(thrown);
-    }
-
-    @Override
-    public void onCompleted() {}
+    var _ = Calls.await(response.future());
   }
 }
