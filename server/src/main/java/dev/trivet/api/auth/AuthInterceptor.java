@@ -12,7 +12,7 @@ import dev.trivet.proto.log.EndToken;
 import dev.trivet.proto.log.Principal;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
-import dev.trivet.replicate.Leadership;
+import dev.trivet.replicate.ForwardingLog;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.ReadView;
@@ -363,7 +363,14 @@ public final class AuthInterceptor implements ServerInterceptor {
   }
 
   /** See {@link #signing}. */
-  private record SigningLog(AuthInterceptor guard, CommandLog target) implements CommandLog {
+  private static final class SigningLog extends ForwardingLog {
+    private final AuthInterceptor guard;
+
+    SigningLog(AuthInterceptor guard, CommandLog target) {
+      super(target);
+      this.guard = guard;
+    }
+
     @Override
     public CompletableFuture<Committed> propose(Command command) {
       CallerCredential callerCredential = guard.caller().proof();
@@ -418,26 +425,6 @@ public final class AuthInterceptor implements ServerInterceptor {
     @Override
     public CompletableFuture<Long> readBarrier() {
       return guard.judgedBehind(target.readBarrier());
-    }
-
-    @Override
-    public CompletableFuture<Long> confirmLeadership() {
-      return target.confirmLeadership();
-    }
-
-    @Override
-    public Leadership leadership() {
-      return target.leadership();
-    }
-
-    @Override
-    public long committedIndex() {
-      return target.committedIndex();
-    }
-
-    @Override
-    public long appliedIndex() {
-      return target.appliedIndex();
     }
   }
 }

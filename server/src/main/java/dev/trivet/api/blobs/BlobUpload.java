@@ -3,7 +3,6 @@ package dev.trivet.api.blobs;
 import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
-import dev.trivet.api.edge.RequestStream;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.PutBlobHeader;
@@ -24,22 +23,18 @@ import dev.trivet.state.objects.ObjectConditions;
 import dev.trivet.state.objects.ObjectValidation;
 import dev.trivet.store.ReadView;
 import java.util.HexFormat;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One PutBlob call. It commits with the command that every feature level has, and computes no MD5.
  * Confined to its call.
  */
-final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlobResponse> {
+final class BlobUpload extends ContentReceiver<PutBlobRequest, PutBlobResponse> {
   private static final int DIGEST_BYTES = 32;
 
   private final CommandLog log;
   private final ObjectStore objects;
   private final Caller caller;
   private PutBlobHeader header = PutBlobHeader.getDefaultInstance();
-
-  /** Null until the header has arrived. */
-  private @Nullable ContentUpload content;
 
   BlobUpload(CommandLog log, ObjectStore objects, Caller caller) {
     this.log = log;
@@ -68,13 +63,6 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
     }
     header = first;
     content = objects.receive(new ContentDigests(false, true, Checksum.Algorithm.NONE), true);
-  }
-
-  private ContentUpload content() {
-    if (content == null) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("the header comes before the data");
-    }
-    return content;
   }
 
   private void add(ContentUpload upload, ByteString data) {
@@ -144,13 +132,6 @@ final class BlobUpload implements RequestStream.Receiver<PutBlobRequest, PutBlob
             manifest
                 .setContentType(header.getContentType())
                 .putAllMetadata(header.getMetadataMap()));
-  }
-
-  @Override
-  public void close() {
-    if (content != null) {
-      content.close();
-    }
   }
 
   private static String hex(ByteString bytes) {

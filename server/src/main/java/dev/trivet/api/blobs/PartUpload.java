@@ -1,24 +1,19 @@
 package dev.trivet.api.blobs;
 
 import dev.trivet.api.auth.Caller;
-import dev.trivet.api.edge.RequestStream;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.PartName;
 import dev.trivet.proto.api.UploadPartRequest;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.Upload;
 import dev.trivet.store.ReadView;
-import org.jspecify.annotations.Nullable;
 
 /** One UploadPart call. Confined to its call. */
-final class PartUpload implements RequestStream.Receiver<UploadPartRequest, Part> {
+final class PartUpload extends ContentReceiver<UploadPartRequest, Part> {
   private final ObjectStore objects;
   private final ObjectWriter writer;
   private final Caller caller;
   private PartName name = PartName.getDefaultInstance();
-
-  /** Null until the header has arrived. */
-  private @Nullable ContentUpload content;
 
   PartUpload(ObjectStore objects, ObjectWriter writer, Caller caller) {
     this.objects = objects;
@@ -43,22 +38,8 @@ final class PartUpload implements RequestStream.Receiver<UploadPartRequest, Part
     content = objects.receivePart(upload.getChecksum().getAlgorithm(), false);
   }
 
-  private ContentUpload content() {
-    if (content == null) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("the header comes before the data");
-    }
-    return content;
-  }
-
   @Override
   public Part finish() {
     return writer.putPart(name.getUpload(), name.getNumber(), content());
-  }
-
-  @Override
-  public void close() {
-    if (content != null) {
-      content.close();
-    }
   }
 }

@@ -3,13 +3,12 @@ package dev.trivet.api.edge;
 import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
-import dev.trivet.replicate.Leadership;
+import dev.trivet.replicate.ForwardingLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** A command log whose proposals and barriers wait for the next leader; see {@link LeaderWait}. */
-public final class RetryingCommandLog implements CommandLog {
-  private final CommandLog log;
+public final class RetryingCommandLog extends ForwardingLog {
   private final Function<Command, CompletableFuture<Committed>> proposal;
   private final LeaderWait leaderWait;
 
@@ -20,7 +19,7 @@ public final class RetryingCommandLog implements CommandLog {
       CommandLog log,
       Function<Command, CompletableFuture<Committed>> proposal,
       LeaderWait leaderWait) {
-    this.log = log;
+    super(log);
     this.proposal = proposal;
     this.leaderWait = leaderWait;
   }
@@ -32,26 +31,6 @@ public final class RetryingCommandLog implements CommandLog {
 
   @Override
   public CompletableFuture<Long> readBarrier() {
-    return leaderWait.read(log::readBarrier);
-  }
-
-  @Override
-  public CompletableFuture<Long> confirmLeadership() {
-    return log.confirmLeadership();
-  }
-
-  @Override
-  public Leadership leadership() {
-    return log.leadership();
-  }
-
-  @Override
-  public long committedIndex() {
-    return log.committedIndex();
-  }
-
-  @Override
-  public long appliedIndex() {
-    return log.appliedIndex();
+    return leaderWait.read(target::readBarrier);
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.api.etcd;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.ForwardingCursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import io.grpc.Context;
@@ -39,12 +40,11 @@ final class AwaitedRows implements Rows {
     return new Walk(rows.scanBackward(table, fromInclusive, toExclusive));
   }
 
-  private final class Walk implements Cursor {
-    private final Cursor cursor;
+  private final class Walk extends ForwardingCursor {
     private int steps;
 
     Walk(Cursor cursor) {
-      this.cursor = cursor;
+      super(cursor);
     }
 
     @Override
@@ -58,22 +58,7 @@ final class AwaitedRows implements Rows {
         }
         Thread.yield();
       }
-      return cursor.next();
-    }
-
-    @Override
-    public byte[] key() {
-      return cursor.key();
-    }
-
-    @Override
-    public byte[] value() {
-      return cursor.value();
-    }
-
-    @Override
-    public void close() {
-      cursor.close();
+      return super.next();
     }
   }
 }

@@ -1,6 +1,7 @@
 package dev.trivet.api.scrub;
 
 import dev.trivet.store.Cursor;
+import dev.trivet.store.ForwardingCursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Store;
 import dev.trivet.store.Table;
@@ -67,32 +68,16 @@ final class PacedRows implements Rows {
     workingSince = System.nanoTime();
   }
 
-  private final class PacedCursor implements Cursor {
-    private final Cursor cursor;
+  private final class PacedCursor extends ForwardingCursor {
 
     PacedCursor(Cursor cursor) {
-      this.cursor = cursor;
+      super(cursor);
     }
 
     @Override
     public boolean next() {
       pace();
-      return cursor.next();
-    }
-
-    @Override
-    public byte[] key() {
-      return cursor.key();
-    }
-
-    @Override
-    public byte[] value() {
-      return cursor.value();
-    }
-
-    @Override
-    public void close() {
-      cursor.close();
+      return super.next();
     }
   }
 }

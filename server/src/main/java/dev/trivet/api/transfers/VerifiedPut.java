@@ -2,27 +2,23 @@ package dev.trivet.api.transfers;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.Caller;
+import dev.trivet.api.blobs.ContentReceiver;
 import dev.trivet.api.blobs.ContentUpload;
 import dev.trivet.api.blobs.ObjectStore;
 import dev.trivet.api.blobs.ObjectWriter;
-import dev.trivet.api.edge.RequestStream;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.Checksum;
 import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.transfers.TransferPutRequest;
 import dev.trivet.store.ReadView;
-import org.jspecify.annotations.Nullable;
 
 /** One Put call, which stores nothing unless the data has the stated MD5. Confined to its call. */
-final class VerifiedPut implements RequestStream.Receiver<TransferPutRequest, ObjectResult> {
+final class VerifiedPut extends ContentReceiver<TransferPutRequest, ObjectResult> {
   private final ObjectStore objects;
   private final ObjectWriter writer;
   private final Caller caller;
   private TransferStep step = TransferStep.getDefaultInstance();
-
-  /** Null until the header has arrived. */
-  private @Nullable ContentUpload content;
 
   VerifiedPut(ObjectStore objects, ObjectWriter writer, Caller caller) {
     this.objects = objects;
@@ -53,25 +49,11 @@ final class VerifiedPut implements RequestStream.Receiver<TransferPutRequest, Ob
     upload.write(data);
   }
 
-  private ContentUpload content() {
-    if (content == null) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("the header comes before the data");
-    }
-    return content;
-  }
-
   @Override
   public ObjectResult finish() {
     if (!content().digests().getMd5().equals(step.getPut().getContent().getMd5())) {
       throw ErrorCode.BAD_DIGEST.exception("the content does not have the expected MD5");
     }
     return writer.put(step, content());
-  }
-
-  @Override
-  public void close() {
-    if (content != null) {
-      content.close();
-    }
   }
 }

@@ -4,7 +4,7 @@ import dev.trivet.proto.journal.JournalVoters;
 import dev.trivet.proto.log.Command;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.replicate.Committed;
-import dev.trivet.replicate.Leadership;
+import dev.trivet.replicate.ForwardingLog;
 import dev.trivet.replicate.Membership;
 import dev.trivet.state.journals.Journals;
 import java.util.concurrent.CompletableFuture;
@@ -15,18 +15,17 @@ import java.util.concurrent.TimeUnit;
  * The command log for requests about volumes. It names the voters in a request to open a journal,
  * and repeats a command that waits for a journal to be closed, so that clients rarely have to.
  */
-public final class JournalAwareLog implements CommandLog {
+public final class JournalAwareLog extends ForwardingLog {
   /** Together shorter than a client's attempt. */
   private static final int MAX_REPEATS = 40;
 
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
-  private final CommandLog log;
   private final Membership membership;
 
   public JournalAwareLog(CommandLog log, Membership membership) {
-    this.log = log;
+    super(log);
     this.membership = membership;
   }
 
@@ -34,12 +33,13 @@ public final class JournalAwareLog implements CommandLog {
   public CompletableFuture<Committed> propose(Command command) {
     // A mutation may be large, and its mount repeats it.
     return command.hasMutateVolume()
-        ? log.propose(withVoters(command))
+        ? target.propose(withVoters(command))
         : propose(command, MAX_REPEATS);
   }
 
   private CompletableFuture<Committed> propose(Command command, int repeats) {
-    return log.propose(command)
+    return target
+        .propose(command)
         .thenCompose(
             committed ->
                 repeats > 0 && Journals.isWaiting(committed.outcome())
@@ -55,35 +55,10 @@ public final class JournalAwareLog implements CommandLog {
     Command.Builder completed = command.toBuilder();
     // In this order, the voters are at least as new as the index.
     JournalVoters.Builder voters =
-        completed.getMutateVolumeBuilder().getVotersBuilder().setLogIndex(log.appliedIndex());
+        completed.getMutateVolumeBuilder().getVotersBuilder().setLogIndex(target.appliedIndex());
     membership
         .voters()
         .forEach(voter -> voters.addIds(voter.id()).addAddresses(voter.clientAddress()));
     return completed.build();
-  }
-
-  @Override
-  public CompletableFuture<Long> readBarrier() {
-    return log.readBarrier();
-  }
-
-  @Override
-  public CompletableFuture<Long> confirmLeadership() {
-    return log.confirmLeadership();
-  }
-
-  @Override
-  public Leadership leadership() {
-    return log.leadership();
-  }
-
-  @Override
-  public long committedIndex() {
-    return log.committedIndex();
-  }
-
-  @Override
-  public long appliedIndex() {
-    return log.appliedIndex();
   }
 }

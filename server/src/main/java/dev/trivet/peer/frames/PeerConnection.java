@@ -50,18 +50,6 @@ public final class PeerConnection implements AutoCloseable {
   private int pending;
   private volatile boolean isBroken;
 
-  private record Plain(SocketChannel socket) implements Transport {
-    @Override
-    public int read(ByteBuffer target) throws IOException {
-      return socket.read(target);
-    }
-
-    @Override
-    public int write(ByteBuffer source) throws IOException {
-      return socket.write(source);
-    }
-  }
-
   /** Does not connect yet. */
   PeerConnection(String address, @Nullable SSLEngine tls) throws IOException {
     this.address = address;
@@ -73,7 +61,7 @@ public final class PeerConnection implements AutoCloseable {
       throw e;
     }
     IntFunction<ByteBuffer> buffers = bytes -> memory.allocate(bytes).asByteBuffer();
-    Transport plain = new Plain(socket);
+    Transport plain = new Transport.Plain(socket);
     this.transport = tls == null ? plain : new TlsTransport(plain, tls, buffers);
     this.reader = new FrameReader(transport, buffers.apply(INPUT_BYTES));
     this.writer = new FrameWriter(transport, buffers.apply(OUTPUT_BYTES));

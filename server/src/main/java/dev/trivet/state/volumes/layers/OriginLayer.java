@@ -2,6 +2,7 @@ package dev.trivet.state.volumes.layers;
 
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.ForwardingCursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
@@ -33,25 +34,10 @@ final class OriginLayer extends Layer {
         new RowRange(
                 range.table(), inOrigin(range.from()), inOrigin(range.to()), range.isBackward())
             .in(origin);
-    return new Cursor() {
-      @Override
-      public boolean next() {
-        return rows.next();
-      }
-
+    return new ForwardingCursor(rows) {
       @Override
       public byte[] key() {
         return RowKeys.withVolume(rows.key(), volume);
-      }
-
-      @Override
-      public byte[] value() {
-        return rows.value();
-      }
-
-      @Override
-      public void close() {
-        rows.close();
       }
     };
   }

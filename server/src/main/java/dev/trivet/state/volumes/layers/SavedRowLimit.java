@@ -2,6 +2,7 @@ package dev.trivet.state.volumes.layers;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.ForwardingCursor;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import org.jspecify.annotations.Nullable;
@@ -42,29 +43,14 @@ final class SavedRowLimit implements Rows {
       return cursor;
     }
 
-    return new Cursor() {
+    return new ForwardingCursor(cursor) {
       @Override
       public boolean next() {
-        boolean hasRow = cursor.next();
+        boolean hasRow = super.next();
         if (hasRow && ++rows > MAX_ROWS) {
           throw ErrorCode.TOO_MANY_REQUESTS.exception("the clone is still copying its metadata");
         }
         return hasRow;
-      }
-
-      @Override
-      public byte[] key() {
-        return cursor.key();
-      }
-
-      @Override
-      public byte[] value() {
-        return cursor.value();
-      }
-
-      @Override
-      public void close() {
-        cursor.close();
       }
     };
   }

@@ -59,18 +59,6 @@ public final class FrameConnection implements AutoCloseable {
   /** Whether the writer refers to buffers of {@link #sendUncopied}, which are no backlog. */
   private boolean isBorrowing;
 
-  private record Plain(SocketChannel socket) implements Transport {
-    @Override
-    public int read(ByteBuffer target) throws IOException {
-      return socket.read(target);
-    }
-
-    @Override
-    public int write(ByteBuffer source) throws IOException {
-      return socket.write(source);
-    }
-  }
-
   FrameConnection(
       FrameClient client,
       String endpoint,
@@ -82,7 +70,7 @@ public final class FrameConnection implements AutoCloseable {
     this.endpoint = endpoint;
     this.socket = socket;
     this.backlog = backlog;
-    Transport plain = new Plain(socket);
+    Transport plain = new Transport.Plain(socket);
     this.transport = tls == null ? plain : new TlsTransport(plain, tls, ByteBuffer::allocateDirect);
     this.reader = new FrameReader(transport, ByteBuffer.allocateDirect(INPUT_BYTES));
     this.writer = new FrameWriter(transport, ByteBuffer.allocateDirect(outputBytes));
