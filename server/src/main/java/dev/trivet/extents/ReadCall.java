@@ -6,7 +6,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.proto.peer.ExtentFrame;
 import dev.trivet.proto.peer.ExtentReadRequest;
-import dev.trivet.state.entry.ExtentId;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -37,11 +36,7 @@ final class ReadCall implements Runnable {
   @Override
   public void run() {
     try {
-      if (request.getId().size() != ExtentId.BYTES) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "an extent id has " + ExtentId.BYTES + " bytes, got " + request.getId().size());
-      }
-      boolean isWhole = local.read(ExtentId.of(request.getId()), this::send);
+      boolean isWhole = local.read(IncomingCopy.parseId(request.getId()), this::send);
       if (isWhole) {
         call.onCompleted();
       }

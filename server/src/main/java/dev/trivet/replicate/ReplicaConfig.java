@@ -34,54 +34,6 @@ public record ReplicaConfig(
     int initialFeatureLevel,
     RaftCallGuard guard) {
 
-  /** Without a guard. */
-  public ReplicaConfig(
-      Path dataDirectory,
-      Member self,
-      String clusterId,
-      List<Member> voters,
-      Duration electionMin,
-      Duration electionMax,
-      String bindHost,
-      PeerTrust trust,
-      int initialFeatureLevel) {
-    this(
-        dataDirectory,
-        self,
-        clusterId,
-        voters,
-        electionMin,
-        electionMax,
-        bindHost,
-        trust,
-        initialFeatureLevel,
-        RaftCallGuard.NONE);
-  }
-
-  /** Without an initial feature level. */
-  public ReplicaConfig(
-      Path dataDirectory,
-      Member self,
-      String clusterId,
-      List<Member> voters,
-      Duration electionMin,
-      Duration electionMax,
-      String bindHost,
-      PeerTrust trust) {
-    this(dataDirectory, self, clusterId, voters, electionMin, electionMax, bindHost, trust, 0);
-  }
-
-  /** Binds the Raft port to the advertised address. */
-  public ReplicaConfig(
-      Path dataDirectory,
-      Member self,
-      String clusterId,
-      List<Member> voters,
-      Duration electionMin,
-      Duration electionMax) {
-    this(dataDirectory, self, clusterId, voters, electionMin, electionMax, "", PeerTrust.NONE);
-  }
-
   public ReplicaConfig {
     voters = List.copyOf(voters);
     if (!clusterId.matches("[0-9a-f]{16}")) {

@@ -31,6 +31,7 @@ import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
+import dev.trivet.replicate.RaftCallGuard;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.server.Replica;
 import dev.trivet.state.StateMachine;
@@ -100,7 +101,8 @@ public final class ApiNode implements AutoCloseable {
             electionTimeout.multipliedBy(5).dividedBy(3),
             "",
             PeerTrust.NONE,
-            featureLevel);
+            featureLevel,
+            RaftCallGuard.NONE);
     ReplicationLayer replication = ReplicationLayer.start(node, storage, config, List.of());
     replica = replication.replica();
     DataLayer data = DataLayer.open(node, storage, replica, () -> true);

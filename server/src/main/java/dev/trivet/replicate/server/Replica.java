@@ -134,22 +134,11 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   }
 
   /**
-   * Starts the replica from its data directory.
+   * Starts the replica from its data directory, with its duties on the node's runner.
    *
    * @param pendingJoins the nodes that have asked to join
    * @throws IOException if the directory cannot be read or written, or belongs to other software
    */
-  public static Replica start(
-      ReplicaConfig config,
-      StateMachine state,
-      PeerNetwork peers,
-      PendingJoins pendingJoins,
-      ReplicaObservers observers)
-      throws IOException {
-    return start(config, state, peers, pendingJoins, observers, ReplicaTimings.DEFAULT);
-  }
-
-  /** Starts the replica, with its duties on the node's runner. */
   public static Replica start(
       ReplicaConfig config,
       StateMachine state,

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.peer.Member;
+import dev.trivet.peer.PeerTrust;
+import dev.trivet.replicate.RaftCallGuard;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.log.DurableEntries;
 import dev.trivet.replicate.log.DurableVotes;
@@ -178,7 +180,11 @@ final class DurabilityTest {
             Node.CLUSTER,
             List.of(self),
             Duration.ofMillis(500),
-            Duration.ofMillis(900)),
+            Duration.ofMillis(900),
+            "",
+            PeerTrust.NONE,
+            0,
+            RaftCallGuard.NONE),
         new RaftService(voter, new LeaderFailureDetector(Duration.ofMillis(500))),
         votes);
   }

@@ -7,6 +7,7 @@ import dev.trivet.peer.PeerServer;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.PendingJoins;
+import dev.trivet.replicate.RaftCallGuard;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaObservers;
 import dev.trivet.replicate.ReplicaTimings;
@@ -119,7 +120,9 @@ public final class Node implements AutoCloseable {
                 electionMax.multipliedBy(5).dividedBy(9),
                 electionMax,
                 bindHost,
-                PeerTrust.NONE),
+                PeerTrust.NONE,
+                0,
+                RaftCallGuard.NONE),
             new StateMachine(store, _ -> false),
             between.apply(channels),
             pendingJoins,

@@ -65,7 +65,7 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http2) {
     GrpcInboundBytes.install(http2, limits, singleRequestPaths);
-    return new Decider(() -> grpc.newHandler(http2), connections, frames, limits);
+    return new Decider(http2);
   }
 
   @Override
@@ -73,29 +73,16 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
     grpc.close();
   }
 
-  private interface GrpcStart {
-    ChannelHandler handler();
-  }
-
   /** First in the pipeline until it has decided; owned by the connection's event loop. */
-  private static final class Decider extends ByteToMessageDecoder {
-    private final GrpcStart grpc;
-    private final FrameConnections frames;
-    private final HttpConnections connections;
-    private final InboundLimits limits;
+  private final class Decider extends ByteToMessageDecoder {
+    private final GrpcHttp2ConnectionHandler http2;
+
     // gRPC's signal that the connection is ready for negotiation; it must reach gRPC's handler.
     private ProtocolNegotiationEvent ready = InternalProtocolNegotiationEvent.getDefault();
     private @Nullable ScheduledFuture<?> deadline;
 
-    Decider(
-        GrpcStart grpc,
-        HttpConnections connections,
-        FrameConnections frames,
-        InboundLimits limits) {
-      this.frames = frames;
-      this.limits = limits;
-      this.grpc = grpc;
-      this.connections = connections;
+    Decider(GrpcHttp2ConnectionHandler http2) {
+      this.http2 = http2;
     }
 
     @Override
@@ -140,7 +127,7 @@ public final class ProtocolDetector implements InternalProtocolNegotiator.Protoc
         frames.accept(
             context, CertificateName.noted(InternalProtocolNegotiationEvent.getAttributes(ready)));
       } else if (isGrpc) {
-        context.pipeline().addAfter(context.name(), null, grpc.handler());
+        context.pipeline().addAfter(context.name(), null, grpc.newHandler(http2));
         context.pipeline().addAfter(context.name(), null, new CoalescedWrites());
         OutboundLimits.Share share = OutboundLimits.PROCESS.shareOf(context.channel());
         context.channel().config().setAllocator(new SmallBuffers(context.alloc(), share));
