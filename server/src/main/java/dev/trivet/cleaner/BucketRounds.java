@@ -36,9 +36,7 @@ final class BucketRounds {
   Page nextPage(Rows rows) {
     long from = next;
     NavigableMap<Long, SpaceTotals> found = new TreeMap<>();
-    if (SpaceIndex.isComplete(rows)) {
-      SpaceTotals.forEach(rows, from, policy.pageRows(), found::put);
-    }
+    SpaceTotals.forEach(rows, from, policy.pageRows(), found::put);
     boolean isLast = found.size() < policy.pageRows();
     next = isLast ? SmallObjects.FIRST_VOLUME : found.lastKey() + 1;
     List<VolumeRecord> volumes = new ArrayList<>();

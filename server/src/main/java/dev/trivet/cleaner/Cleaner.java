@@ -47,7 +47,7 @@ public final class Cleaner {
   private final AtomicLong passes = new AtomicLong();
   private final Rescue rescue;
   private final Eraser eraser;
-  private @Nullable Running running;
+  private @Nullable IndexedPass running;
 
   /** Rounds of rewriting and passes take turns. */
   private boolean isTurnOfRewriting;
@@ -66,8 +66,6 @@ public final class Cleaner {
 
   /** Set when the nodes had no room for a copy, although the last measurement showed some. */
   private Instant shortOfSpaceUntil = Instant.MIN;
-
-  private record Running(Schedule.Job job, VolumePass pass) {}
 
   /**
    * @param clock only its differences matter; it should be monotonic
@@ -115,9 +113,7 @@ public final class Cleaner {
   private boolean stepRewriting() {
     Instant now = clock.instant();
     try (ReadView view = store.view()) {
-      if (now.isBefore(rewritingPausedUntil)
-          || !SpaceIndex.isComplete(view)
-          || StandbyState.isActive(view)) {
+      if (now.isBefore(rewritingPausedUntil) || !mayClean(view)) {
         return false;
       }
     }
@@ -146,6 +142,10 @@ public final class Cleaner {
     }
   }
 
+  private static boolean mayClean(ReadView view) {
+    return SpaceIndex.isComplete(view) && !StandbyState.isActive(view);
+  }
+
   /** The space for copies: that of the fullest member, unless a layout spreads the extents. */
   private ExtentCapacity room() {
     ExtentCapacity spread = extents.spreadRoom();
@@ -160,15 +160,15 @@ public final class Cleaner {
   }
 
   private boolean stepPass() {
-    Running current = running == null ? startPass() : running;
+    IndexedPass current = running == null ? startPass() : running;
     if (current == null) {
       return false;
     }
     // Any exception abandons the pass.
     running = null;
-    VolumePass.Result result;
+    IndexedPass.Result result;
     try {
-      result = current.pass().step();
+      result = current.step();
     } catch (TrivetException e) {
       noteFailure(e);
       schedule.failed(current.job(), e.code(), clock.instant());
@@ -207,7 +207,7 @@ public final class Cleaner {
         "trivet_cleaner_moved_bytes_total", "Live data that was moved.", copier.movedBytes());
   }
 
-  private @Nullable Running startPass() {
+  private @Nullable IndexedPass startPass() {
     Instant now = clock.instant();
     if (now.isBefore(pausedUntil)) {
       return null;
@@ -216,7 +216,7 @@ public final class Cleaner {
     boolean isShortOfSpace = now.isBefore(shortOfSpaceUntil) || room.isNearlyFull();
     Schedule.Job job;
     try (ReadView view = store.view()) {
-      if (StandbyState.isActive(view)) {
+      if (!mayClean(view)) {
         return null;
       }
       job = schedule.next(view, now, isShortOfSpace);
@@ -225,17 +225,10 @@ public final class Cleaner {
         isShortOfSpace
             ? MIN_BUDGET_BYTES
             : Math.clamp(room.aboveSoftLimit() / 4, MIN_BUDGET_BYTES, MAX_BUDGET_BYTES);
-    if (job == null) {
-      return null;
-    }
-    return new Running(
-        job,
-        job.totals() == null
-            ? new ScanningPass(policy, store, copier, job, budgetBytes)
-            : new IndexedPass(policy, store, copier, job, budgetBytes));
+    return job == null ? null : new IndexedPass(policy, store, copier, job, budgetBytes);
   }
 
-  private void endPass(Schedule.Job job, VolumePass.Result result) {
+  private void endPass(Schedule.Job job, IndexedPass.Result result) {
     Instant now = clock.instant();
     passes.incrementAndGet();
     schedule.ended(job, result, now);

@@ -11,12 +11,9 @@ import java.time.Duration;
  * @param delayPerSlice a pass is followed by this much delay for each slice that it read; by ten
  *     times as much if the volume has changed little
  * @param pageRows the slices that one step reads
- * @param windowExtents the extents that a scan counts in memory at once, and the slices that are
- *     selected from the index at once; about 100 bytes each
+ * @param windowExtents the slices that are selected from the index at once; about 100 bytes each
  * @param batch the limits of one new extent
  * @param smallExtentBytes extents below this size are merged
- * @param smallFileBytes a file's first slice stays inline below this size in a scan; the index has
- *     its own limit
  * @param busy applies while a volume is written, when much of its new data will die by itself
  * @param atRest applies otherwise
  */
@@ -28,7 +25,6 @@ public record CleanerPolicy(
     int windowExtents,
     BatchLimits batch,
     long smallExtentBytes,
-    long smallFileBytes,
     Thresholds busy,
     Thresholds atRest) {
 
@@ -42,7 +38,6 @@ public record CleanerPolicy(
           65_536,
           new BatchLimits(8 << 20, 2 << 20, 512),
           SpaceIndex.SMALL_EXTENT_BYTES,
-          SpaceIndex.SMALL_FILE_BYTES,
           new Thresholds(128 << 20, 4096),
           new Thresholds(1 << 20, 16));
 
@@ -56,7 +51,6 @@ public record CleanerPolicy(
           8,
           new BatchLimits(64 << 10, 16 << 10, 16),
           256,
-          0,
           new Thresholds(1, 2),
           new Thresholds(1, 2));
 

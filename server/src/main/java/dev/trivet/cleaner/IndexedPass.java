@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * A pass that finds its work in the space index, so that it reads rows in proportion to what it
  * moves. It is short, and a volume with more work gets another one after the other volumes.
  */
-final class IndexedPass implements VolumePass {
+final class IndexedPass {
   private static final long MAX_TURN_BYTES = 256 << 20;
 
   /** After so many unreadable extents, a pass stops looking for readable ones. */
@@ -43,6 +43,15 @@ final class IndexedPass implements VolumePass {
   private int unreadableAtSelection;
   private boolean hasCopied;
 
+  /**
+   * How a pass ended.
+   *
+   * @param slicesRead its cost, which decides how long the volume is left alone
+   * @param hasSkipped whether it must be retried later, because an extent could not be read
+   * @param isOverBudget whether work is left that the budget did not cover
+   */
+  record Result(long slicesRead, boolean hasCopied, boolean hasSkipped, boolean isOverBudget) {}
+
   IndexedPass(
       CleanerPolicy policy, Store store, SliceCopier copier, Schedule.Job job, long budgetBytes) {
     this.policy = policy;
@@ -53,8 +62,8 @@ final class IndexedPass implements VolumePass {
     this.budgetBytes = Math.min(budgetBytes, MAX_TURN_BYTES);
   }
 
-  @Override
-  public @Nullable Result step() {
+  /** Reads a bounded number of rows and writes at most one extent. Returns null until the end. */
+  @Nullable Result step() {
     IndexedSelection selected = selection == null ? select() : selection;
     if (!fillBatch(selected)) {
       return null;
@@ -74,6 +83,10 @@ final class IndexedPass implements VolumePass {
     return hasCopied && selected.isOverBudget()
         ? new Result(0, true, false, true)
         : new Result(policy.pageRows(), hasCopied, !unreadable.isEmpty(), false);
+  }
+
+  Schedule.Job job() {
+    return job;
   }
 
   private IndexedSelection select() {

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one pass moves, by the rules of {@link Selection}. It reads only the index rows of what it
- * selects, and holds at most {@link CleanerPolicy#windowExtents} slices.
+ * What one pass moves: extents that are less than half live, the emptiest first, so that a copy
+ * always frees more than it writes; then small extents; then inline slices. It reads only the index
+ * rows of what it selects, and holds at most {@link CleanerPolicy#windowExtents} slices.
  */
 final class IndexedSelection {
   private final CleanerPolicy policy;

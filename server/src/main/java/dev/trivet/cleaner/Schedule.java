@@ -5,7 +5,6 @@ import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
-import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.state.volumes.index.SpaceTotals;
 import dev.trivet.store.Rows;
 import java.time.Duration;
@@ -44,9 +43,9 @@ final class Schedule {
    * A pass to run.
    *
    * @param volume as it was before the pass
-   * @param totals likewise; null while the space index is not complete
+   * @param totals likewise
    */
-  record Job(VolumeRecord volume, Mode mode, @Nullable SpaceTotals totals) {}
+  record Job(VolumeRecord volume, Mode mode, SpaceTotals totals) {}
 
   private static final class History {
     /** The counter's latest value, and when that was first seen. */
@@ -103,7 +102,7 @@ final class Schedule {
     return takeDue(rows, now, isShortOfSpace);
   }
 
-  void ended(Job job, VolumePass.Result result, Instant now) {
+  void ended(Job job, IndexedPass.Result result, Instant now) {
     History history = historyOf(job.volume(), now);
     history.passEndedAt = now;
     history.passDelay = policy.delayPerSlice().multipliedBy(result.slicesRead());
@@ -173,8 +172,8 @@ final class Schedule {
     long largeChange = Math.clamp(volume.getUsedBytes() / 4, MIN_CHANGE_BYTES, MAX_CHANGE_BYTES);
     boolean isUrgent = history.isOverBudget || Long.compareUnsigned(change, largeChange) >= 0;
     boolean hasWork = mode == Mode.BUSY ? isUrgent : change != 0 || mode != history.cleanedMode;
-    SpaceTotals totals = SpaceIndex.isComplete(rows) ? SpaceTotals.of(rows, volume.getId()) : null;
-    if (totals != null && !totals.equals(history.cleanedTotals)) {
+    SpaceTotals totals = SpaceTotals.of(rows, volume.getId());
+    if (!totals.equals(history.cleanedTotals)) {
       // The sweep, and objects that replace others, change the totals without moving the counter.
       hasWork |=
           mode != Mode.BUSY

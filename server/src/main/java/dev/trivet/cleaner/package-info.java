@@ -4,8 +4,8 @@
  * <p>Extents are immutable, so an extent stays on disk while any slice uses a byte of it. The
  * leader's {@link dev.trivet.cleaner.Cleaner} picks a volume that has changed and runs a pass over
  * it: {@code IndexedPass} takes the extents to empty from the space index, and {@code SliceCopier}
- * copies their slices into new extents and proposes the moves. Until the index is complete, {@code
- * ScanningPass} finds them by reading all slices.
+ * copies their slices into new extents and proposes the moves. The cleaner waits while the data of
+ * an old release is being indexed.
  *
  * <p>Between those steps, a {@code RewriteRound} empties extents whatever share of them is live:
  * for {@code Rescue} those that have no intact copy, and for {@code Eraser} those that hold deleted

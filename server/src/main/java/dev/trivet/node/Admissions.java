@@ -4,7 +4,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Failures;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
@@ -39,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on its own thread, because adding a member takes as long as it needs to catch up.
  */
-final class Admissions implements AutoCloseable {
+final class Admissions {
   private static final Logger LOG = LoggerFactory.getLogger(Admissions.class);
   private static final Duration ROUND = Duration.ofMillis(250);
   private static final Duration PROPOSAL = Duration.ofSeconds(10);
@@ -59,13 +58,8 @@ final class Admissions implements AutoCloseable {
     this.store = store;
   }
 
-  void start(DutyRunner runner) {
-    runner.start(duty);
-  }
-
-  @Override
-  public void close() {
-    duty.close();
+  Duty duty() {
+    return duty;
   }
 
   /**

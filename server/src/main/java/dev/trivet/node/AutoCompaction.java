@@ -3,7 +3,6 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.proto.etcd.CompactionRequest;
 import dev.trivet.proto.log.Command;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * new leader therefore continues at once, and a node that lags or has restarted only keeps more.
  * The command is that of a client's compaction, which every release applies.
  */
-final class AutoCompaction implements AutoCloseable {
+final class AutoCompaction {
   private static final Logger LOG = LoggerFactory.getLogger(AutoCompaction.class);
   private static final int SAMPLES_PER_PERIOD = 24;
   private static final long REVISION_MODE_MILLIS = Duration.ofMinutes(5).toMillis();
@@ -68,13 +67,8 @@ final class AutoCompaction implements AutoCloseable {
     this.retention = retention;
   }
 
-  void start(DutyRunner runner) {
-    runner.start(duty);
-  }
-
-  @Override
-  public void close() {
-    duty.close();
+  Duty duty() {
+    return duty;
   }
 
   /** Thread-safe. */

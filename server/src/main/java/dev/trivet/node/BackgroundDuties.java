@@ -2,6 +2,7 @@ package dev.trivet.node;
 
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.api.admin.MemberReports;
+import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.extents.ExtentGarbageCollector;
 import dev.trivet.extents.LocalExtents;
@@ -42,54 +43,56 @@ final class BackgroundDuties {
     return upkeep.startForExtents();
   }
 
+  private void run(Duty duty) {
+    runner.start(node.own(duty));
+  }
+
   private void startForState() {
-    node.own(
-            new LeaderDuties(
-                replica,
-                store,
-                replica.clock(),
-                node.self().name(),
-                storage.placement()::fullestRoom))
-        .start(runner);
-    runner.start(node.own(RootPasswordReset.duty(node.folder(), replica, store)));
+    new LeaderDuties(
+            replica,
+            store,
+            replica.clock(),
+            node.self().name(),
+            storage.placement()::fullestRoom,
+            storage.disk())
+        .all()
+        .forEach(this::run);
+    run(RootPasswordReset.duty(node.folder(), replica, store));
     DiskSpaceMonitor space =
-        node.own(
-            new DiskSpaceMonitor(
-                replica,
-                replica::renewSnapshot,
-                replica::members,
-                store,
-                node.self(),
-                options.space(),
-                storage.disk()));
-    space.start(runner);
+        new DiskSpaceMonitor(
+            replica,
+            replica::renewSnapshot,
+            replica::members,
+            store,
+            node.self(),
+            options.space(),
+            storage.disk());
+    run(space.duty());
     below
         .report()
         .add(new ConditionsReport(options, space::liveBytes, InstantSource.system())::addTo);
-    AutoCompaction compaction =
-        node.own(new AutoCompaction(replica, store, options.keyRetention()));
+    AutoCompaction compaction = new AutoCompaction(replica, store, options.keyRetention());
     below.report().add(compaction::addTo);
-    compaction.start(runner);
+    run(compaction.duty());
     PurgeDuty purge =
-        node.own(
-            new PurgeDuty(
-                replica,
-                store,
-                below.data().journals(),
-                storage.disk(),
-                node.self().id(),
-                runner::wallMillis));
+        new PurgeDuty(
+            replica,
+            store,
+            below.data().journals(),
+            storage.disk(),
+            node.self().id(),
+            runner::wallMillis);
     below.report().add(purge::addTo);
-    purge.start(runner);
+    run(purge.duty());
   }
 
   private void startForMembers() {
     CopyGuard copies =
         CopyGuard.batched(
             replica, replica, store, storage.channels(), storage.localExtents()::presentAmong);
-    node.own(new Admissions(replica, replica, copies, store)).start(runner);
+    run(new Admissions(replica, replica, copies, store).duty());
     MemberReports reports = new MemberReports(storage.channels(), node.self(), below.report());
-    node.own(new LayoutDuty(replica, replica, store, reports)).start(runner);
+    run(new LayoutDuty(replica, replica, store, reports).duty());
   }
 
   private List<MetricSource> startForExtents() {

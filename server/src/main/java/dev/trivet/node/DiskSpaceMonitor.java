@@ -3,7 +3,6 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
 import dev.trivet.extents.DiskSpace;
@@ -37,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on its own thread.
  */
-final class DiskSpaceMonitor implements AutoCloseable {
+final class DiskSpaceMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
   private static final Duration ROUND = Duration.ofSeconds(1);
   private static final long PROPOSAL_WAIT_SECONDS = 10;
@@ -94,13 +93,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     this.limits = limits;
   }
 
-  void start(DutyRunner runner) {
-    runner.start(duty);
-  }
-
-  @Override
-  public void close() {
-    duty.close();
+  Duty duty() {
+    return duty;
   }
 
   /** The size of the store's live rows at the last round. Thread-safe. */

@@ -5,7 +5,6 @@ import static org.slf4j.MarkerFactory.getMarker;
 import com.google.protobuf.TextFormat;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Failures;
 import dev.trivet.duties.Schedule;
 import dev.trivet.layout.Coordinator;
@@ -38,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * On the leader of a cluster with a layout, observes the members once a second and carries out what
  * {@link Coordinator} and {@link VoterChange} decide.
  */
-final class LayoutDuty implements AutoCloseable {
+final class LayoutDuty {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutDuty.class);
   private static final Duration ROUND = Duration.ofSeconds(1);
   private static final Duration FENCE_GRACE =
@@ -73,13 +72,8 @@ final class LayoutDuty implements AutoCloseable {
     this.sizes = new SizeCache(store, System::nanoTime);
   }
 
-  void start(DutyRunner runner) {
-    runner.start(duty);
-  }
-
-  @Override
-  public void close() {
-    duty.close();
+  Duty duty() {
+    return duty;
   }
 
   private void round() throws InterruptedException, ExecutionException, TimeoutException {

@@ -3,8 +3,8 @@ package dev.trivet.node;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.blobs.MaintainObjects;
 import dev.trivet.proto.log.Command;
@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * <p>These are two duties, so that a failing scan of objects cannot keep sessions from expiring.
  * Each has at most one proposal in flight.
  */
-final class LeaderDuties implements AutoCloseable {
+final class LeaderDuties {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderDuties.class);
 
   /** How late an expiry may be noticed. */
@@ -86,6 +86,7 @@ final class LeaderDuties implements AutoCloseable {
   private final SteadyClock clock;
   private final String self;
   private final Supplier<ExtentCapacity> fullestRoom;
+  private final DiskSpace disk;
   private final LifecycleScan lifecycle = new LifecycleScan();
   private final List<Duty> duties =
       List.of(
@@ -103,7 +104,9 @@ final class LeaderDuties implements AutoCloseable {
       Store store,
       SteadyClock clock,
       String self,
-      Supplier<ExtentCapacity> fullestRoom) {
+      Supplier<ExtentCapacity> fullestRoom,
+      DiskSpace disk) {
+    this.disk = disk;
     this.fullestRoom = fullestRoom;
     this.log = log;
     this.store = store;
@@ -113,15 +116,6 @@ final class LeaderDuties implements AutoCloseable {
 
   List<Duty> all() {
     return duties;
-  }
-
-  void start(DutyRunner runner) {
-    duties.forEach(runner::start);
-  }
-
-  @Override
-  public void close() {
-    duties.forEach(Duty::close);
   }
 
   /** Leadership may be lost at any moment. The next leader's round does the remaining work. */
@@ -162,7 +156,7 @@ final class LeaderDuties implements AutoCloseable {
 
   private ExpireDue.Builder expiry() {
     try (ReadView view = store.view()) {
-      boolean pausesBackfill = !hasRoomForBackfill() && IndexBackfill.hasBacklog(view);
+      boolean pausesBackfill = IndexBackfill.hasBacklog(view) && !hasRoomForBackfill();
       return ExpireDue.newBuilder()
           .setLimit(EXPIRE_LIMIT)
           .setPausesBackfill(pausesBackfill)
@@ -171,9 +165,13 @@ final class LeaderDuties implements AutoCloseable {
     }
   }
 
+  /**
+   * The cleaner frees nothing without the index. So the backfill may use three quarters of the room
+   * that the cleaner has below the hard limit, as far as this node's reserve shows it.
+   */
   private boolean hasRoomForBackfill() {
     ExtentCapacity fullest = room;
-    return fullest != null && !fullest.isNearlyFull();
+    return fullest != null && fullest.aboveHardLimit() > -disk.usage().reserveRoom() / 4 * 3;
   }
 
   /** An unfilled clone is usable, because it reads the rows of its origin. */
@@ -240,7 +238,7 @@ final class LeaderDuties implements AutoCloseable {
             || VolumeGarbageCollector.hasBacklog(view, pausesClones());
     return (hasDeletions && !StandbyState.isActive(view))
         || (StandbyWork.hasBacklog(view) && !pausesMerge(view))
-        || (hasRoomForBackfill() && IndexBackfill.hasBacklog(view));
+        || (IndexBackfill.hasBacklog(view) && hasRoomForBackfill());
   }
 
   private void propose(Command command)

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.duties.Duty;
-import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Ratis closes a log segment only when it is full, so the node of a quiet cluster fills it with
  * commands that have no effect.
  */
-final class PurgeDuty implements AutoCloseable {
+final class PurgeDuty {
   private static final Duration INTERVAL = Duration.ofDays(6);
 
   /** For so long a regular run leaves it to clients' writes to displace the old log. */
@@ -128,13 +127,8 @@ final class PurgeDuty implements AutoCloseable {
     this.wallMillis = wallMillis;
   }
 
-  void start(DutyRunner runner) {
-    runner.start(duty);
-  }
-
-  @Override
-  public void close() {
-    duty.close();
+  Duty duty() {
+    return duty;
   }
 
   /** Thread-safe. */

@@ -17,6 +17,7 @@ import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.SliceMoves;
 import dev.trivet.state.volumes.SliceScan;
 import dev.trivet.state.volumes.SliceScan.FileSlice;
+import dev.trivet.state.volumes.index.SliceKey;
 import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.testing.Seeds;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -33,8 +35,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Seeded programs of writes, truncations, deletions, cleaner steps and crashes, compared with byte
- * arrays. The cleaner's commands are also raced by writes, lost, delayed and duplicated. A third of
- * the programs have no space index, and a third build it on their way.
+ * arrays. The cleaner's commands are also raced by writes, lost, delayed and duplicated. Two thirds
+ * of the programs start without the space index, and build it on their way.
  */
 final class CleanerModelTest {
   private static final int PROGRAMS =
@@ -56,16 +58,15 @@ final class CleanerModelTest {
   /** The planted bug: each move passes apply's check, whatever was copied. */
   private static MoveSlices withCurrentSources(TestVolume volume, MoveSlices command) {
     MoveSlices.Builder planted = command.toBuilder();
-    SliceScan scan = new SliceScan(command.getVolumeId());
-    for (FileSlice now : volume.read(rows -> scan.nextPage(rows, Integer.MAX_VALUE))) {
-      SliceMove current = SliceMoves.moveOf(now.content(), now.slice());
-      for (int i = 0; i < command.getMovesCount(); i++) {
-        SliceMove move = command.getMoves(i);
-        if (move.getContent() == current.getContent()
-            && move.getOffset() == current.getOffset()
-            && move.getLength() == current.getLength()) {
-          planted.setMoves(i, current);
-        }
+    for (int i = 0; i < command.getMovesCount(); i++) {
+      SliceMove move = command.getMoves(i);
+      SliceKey key = new SliceKey(0, move.getContent(), move.getOffset());
+      FileSlice now =
+          volume
+              .read(rows -> Optional.ofNullable(SliceScan.find(rows, command.getVolumeId(), key)))
+              .orElse(null);
+      if (now != null && now.slice().getLength() == move.getLength()) {
+        planted.setMoves(i, SliceMoves.moveOf(now.content(), now.slice()));
       }
     }
     return planted.build();
@@ -113,7 +114,7 @@ final class CleanerModelTest {
       this.random = new Random(seed);
       this.bug = bug;
       this.volume = new TestVolume(seed % 3 == 0 ? FeatureLevel.HIGHEST : FeatureLevel.LAYOUT);
-      this.upgradeStep = seed % 3 == 1 ? STEPS / 3 : -1;
+      this.upgradeStep = Math.floorMod(seed, 3) * STEPS / 6;
       this.cleaner = volume.cleaner(CleanerPolicy.EAGER);
     }
 
@@ -273,7 +274,7 @@ final class CleanerModelTest {
       assertThat(volume.extents.totalBytes())
           .isLessThanOrEqualTo(2 * volume.record().getUsedBytes());
       // The index leaves out the first slices of small files, whatever the policy says.
-      long stays = volume.read(SpaceIndex::isComplete) ? SpaceIndex.SMALL_FILE_BYTES : 0;
+      long stays = SpaceIndex.SMALL_FILE_BYTES;
       for (ModelFile file : files.values()) {
         assertThat(volume.slices(file.inode()))
             .filteredOn(Slice::hasInline)

@@ -7,8 +7,11 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.files.Slice;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.log.SpaceAlarm;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -17,7 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the cleaner does, and when, under the policy of real nodes, with and without the index. */
+/**
+ * What the cleaner does, and when, under the policy of real nodes, on new and upgraded clusters.
+ */
 @ParameterizedClass
 @ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.HIGHEST})
 final class CleanerTest {
@@ -33,6 +38,10 @@ final class CleanerTest {
   CleanerTest(int featureLevel) {
     volume = new TestVolume(featureLevel);
     file = volume.create("file");
+    // Below level 7, this leaves a row for the backfill.
+    var _ = volume.write(file, List.of(TestVolume.inline(0, ByteString.copyFromUtf8("old"))));
+    volume.upgrade();
+    volume.sweep();
     cleaner = volume.cleaner(CleanerPolicy.DEFAULT);
   }
 
@@ -129,6 +138,29 @@ final class CleanerTest {
   }
 
   @Test
+  void theDataOfAnOldReleaseIsIndexedAndCleanedUnderASpaceAlarm() {
+    TestVolume old = new TestVolume(FeatureLevel.LAYOUT);
+    assertThat(old.create("file")).isEqualTo(file);
+    writeHotPartAndTail(old, 20, 15);
+    old.freeBytes = 0;
+    old.extents.isFull = true;
+    old.accept(
+        Command.newBuilder()
+            .setSpaceAlarm(SpaceAlarm.newBuilder().setMemberId(1).setIsRaised(true)));
+    old.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_6).toBuilder());
+    old.sweepRows(1000);
+    boolean isIndexedAtLevel9 = old.read(SpaceIndex::isComplete);
+
+    old.upgrade();
+    old.sweep();
+    old.clean(old.cleaner(CleanerPolicy.DEFAULT));
+    old.sweep();
+
+    assertThat(isIndexedAtLevel9).isFalse();
+    assertThat(old.extents.totalBytes()).isEqualTo(35 * PAGE);
+  }
+
+  @Test
   void itTurnsToTheReserveWhenOtherNodesAreFull() {
     writeHotPartAndTail(volume, 20, 15);
     volume.extents.isFull = true;
@@ -193,8 +225,6 @@ final class CleanerTest {
         volume.slices(file).subList(2, 301).stream().map(SliceCopier::extentOf).sorted().toList();
     volume.extents.unreadable.addAll(sparse.subList(0, 290));
     volume.freeBytes = 0;
-    volume.upgrade();
-    volume.sweep();
 
     runUntilIdle();
 

@@ -45,43 +45,39 @@ final class AutoCompactionTest {
 
   @Test
   void aPeriodIsKeptAndLittleMore() throws Exception {
-    try (AutoCompaction compaction =
-        new AutoCompaction(log, store, new KeyRetention.Period(Duration.ofHours(2)))) {
-      for (long minute = 0; minute < 400; minute++) {
-        put();
-        compaction.round(minute * 60_000);
-        assertThat(keptRevisions()).isBetween(Math.min(minute, 120), 125L);
-      }
+    AutoCompaction compaction =
+        new AutoCompaction(log, store, new KeyRetention.Period(Duration.ofHours(2)));
+    for (long minute = 0; minute < 400; minute++) {
+      put();
+      compaction.round(minute * 60_000);
+      assertThat(keptRevisions()).isBetween(Math.min(minute, 120), 125L);
     }
   }
 
   @Test
   void aNumberOfRevisionsIsKeptAndCompactedEveryFiveMinutes() throws Exception {
-    try (AutoCompaction compaction =
-        new AutoCompaction(log, store, new KeyRetention.Revisions(10))) {
-      for (long minute = 0; minute < 30; minute++) {
-        put();
-        compaction.round(minute * 60_000);
-        assertThat(keptRevisions()).isEqualTo(minute < 10 ? minute + 2 : 10 + minute % 5);
-      }
+    AutoCompaction compaction = new AutoCompaction(log, store, new KeyRetention.Revisions(10));
+    for (long minute = 0; minute < 30; minute++) {
+      put();
+      compaction.round(minute * 60_000);
+      assertThat(keptRevisions()).isEqualTo(minute < 10 ? minute + 2 : 10 + minute % 5);
     }
   }
 
   @Test
   void withoutARetentionTheHistoryIsOnlyMeasured() throws Exception {
-    try (AutoCompaction compaction = new AutoCompaction(log, store, new KeyRetention.All())) {
-      IntStream.range(0, 100).forEach(_ -> put());
-      store.flush();
-      compaction.round(0);
-      compaction.round(Long.MAX_VALUE);
-      ObserveNodeResponse.Builder report = ObserveNodeResponse.newBuilder();
-      compaction.addTo(report);
+    AutoCompaction compaction = new AutoCompaction(log, store, new KeyRetention.All());
+    IntStream.range(0, 100).forEach(_ -> put());
+    store.flush();
+    compaction.round(0);
+    compaction.round(Long.MAX_VALUE);
+    ObserveNodeResponse.Builder report = ObserveNodeResponse.newBuilder();
+    compaction.addTo(report);
 
-      assertThat(report.getHasAutoCompaction()).isFalse();
-      assertThat(report.getKeyHistoryRevisions()).isEqualTo(101).isEqualTo(keptRevisions());
-      assertThat(report.getKeyHistoryBytes()).isBetween(6_000_000L, 8_000_000L);
-      assertThat(KeyQueries.historyBytes(store, 91)).isBetween(500_000L, 900_000L);
-    }
+    assertThat(report.getHasAutoCompaction()).isFalse();
+    assertThat(report.getKeyHistoryRevisions()).isEqualTo(101).isEqualTo(keptRevisions());
+    assertThat(report.getKeyHistoryBytes()).isBetween(6_000_000L, 8_000_000L);
+    assertThat(KeyQueries.historyBytes(store, 91)).isBetween(500_000L, 900_000L);
   }
 
   private void put() {

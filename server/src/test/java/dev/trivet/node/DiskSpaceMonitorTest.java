@@ -80,12 +80,11 @@ final class DiskSpaceMonitorTest {
   void aNearlyFullDiskGetsItsLogPurgedWithoutAnAlarm() throws Exception {
     AtomicInteger snapshots = new AtomicInteger();
     DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(1 << 30, 200 << 20, 0));
-    try (DiskSpaceMonitor diskSpaceMonitor =
+    DiskSpaceMonitor diskSpaceMonitor =
         new DiskSpaceMonitor(
-            log, snapshots::incrementAndGet, () -> List.of(SELF), store, SELF, ROOM, disk)) {
-      // Every compaction of this store fails.
-      assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
-    }
+            log, snapshots::incrementAndGet, () -> List.of(SELF), store, SELF, ROOM, disk);
+    // Every compaction of this store fails.
+    assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
 
     assertThat(snapshots).hasValue(1);
     assertThat(alarms()).isEmpty();
@@ -95,10 +94,9 @@ final class DiskSpaceMonitorTest {
   @Test
   void purgingTheLogDoesNotClearTheAlarmThatTheSameRoundRaised() {
     DiskSpace disk = new DiskSpace(() -> new DiskSpace.Usage(1 << 30, 1 << 20, 256 << 20));
-    try (DiskSpaceMonitor diskSpaceMonitor =
-        new DiskSpaceMonitor(log, () -> {}, () -> List.of(SELF), store, SELF, FULL, disk)) {
-      assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
-    }
+    DiskSpaceMonitor diskSpaceMonitor =
+        new DiskSpaceMonitor(log, () -> {}, () -> List.of(SELF), store, SELF, FULL, disk);
+    assertThatThrownBy(diskSpaceMonitor::round).isInstanceOf(StoreException.class);
 
     assertThat(alarms()).containsExactly(SELF.id());
   }
@@ -108,11 +106,10 @@ final class DiskSpaceMonitorTest {
     DiskSpace disk =
         new DiskSpace(
             () -> new DiskSpace.Usage(1L << 40, 1L << 40, 1).limitedBy(new Inodes(1 << 20, 100)));
-    try (DiskSpaceMonitor monitor =
+    DiskSpaceMonitor monitor =
         new DiskSpaceMonitor(
-            log, () -> {}, () -> List.of(SELF), store, SELF, new SpaceLimits(0, 1), disk)) {
-      monitor.round();
-    }
+            log, () -> {}, () -> List.of(SELF), store, SELF, new SpaceLimits(0, 1), disk);
+    monitor.round();
 
     assertThat(alarms()).containsExactly(SELF.id());
   }
@@ -122,11 +119,9 @@ final class DiskSpaceMonitorTest {
   }
 
   private void round(SpaceLimits limits, List<Member> members) throws Exception {
-    try (DiskSpaceMonitor diskSpaceMonitor =
-        new DiskSpaceMonitor(
-            log, () -> {}, () -> members, store, SELF, limits, DiskSpace.UNKNOWN)) {
-      diskSpaceMonitor.round();
-    }
+    DiskSpaceMonitor diskSpaceMonitor =
+        new DiskSpaceMonitor(log, () -> {}, () -> members, store, SELF, limits, DiskSpace.UNKNOWN);
+    diskSpaceMonitor.round();
   }
 
   private List<Long> alarms() {

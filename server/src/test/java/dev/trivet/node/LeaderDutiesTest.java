@@ -3,8 +3,11 @@ package dev.trivet.node;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.trivet.api.QuietLog;
+import dev.trivet.common.Digests;
 import dev.trivet.duties.Duty;
+import dev.trivet.extents.DiskSpace;
 import dev.trivet.extents.placement.ExtentCapacity;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -17,6 +20,7 @@ import dev.trivet.state.StateMachine;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.VolumeQueries;
+import dev.trivet.state.volumes.index.SpaceIndex;
 import dev.trivet.store.LogPosition;
 import dev.trivet.store.MemoryDisk;
 import dev.trivet.store.ReadView;
@@ -30,6 +34,8 @@ final class LeaderDutiesTest {
   private static final ExtentCapacity PLENTY = new ExtentCapacity(1L << 40, 1L << 30, 2L << 30);
   private static final ExtentCapacity NEARLY_FULL =
       new ExtentCapacity(1L << 40, 60 << 20, 188 << 20);
+
+  private static final long RESERVE_BYTES = 256 << 20;
 
   private final Store store = new MemoryDisk().open();
   private final StateMachine machine = new StateMachine(store, _ -> true);
@@ -52,9 +58,10 @@ final class LeaderDutiesTest {
           store,
           new SteadyClock(),
           "n1",
-          () -> fullest);
+          () -> fullest,
+          new DiskSpace(() -> usage(1L << 30)));
 
-  LeaderDutiesTest() throws Exception {
+  private void startNewCluster() throws Exception {
     var _ = apply(FeatureLevel.raiseTo(FeatureLevel.HIGHEST));
     work();
     create("origin", "");
@@ -62,6 +69,7 @@ final class LeaderDutiesTest {
 
   @Test
   void aCloneIsFilledOnlyWhileTheFullestMemberHasRoom() throws Exception {
+    startNewCluster();
     fullest = NEARLY_FULL;
     create("clone", "origin");
     long entries = index;
@@ -77,6 +85,7 @@ final class LeaderDutiesTest {
 
   @Test
   void aPausedCloneHoldsUpNoDeletionNotEvenItsOwn() throws Exception {
+    startNewCluster();
     fullest = NEARLY_FULL;
     create("clone", "origin");
     create("other", "");
@@ -92,6 +101,44 @@ final class LeaderDutiesTest {
     work();
     try (ReadView view = store.view()) {
       assertThat(VolumeQueries.hasSweepBacklog(view)).isFalse();
+    }
+  }
+
+  @Test
+  void theBackfillUsesAPartOfTheReserveUnderASpaceAlarm() throws Exception {
+    var _ = apply(FeatureLevel.raiseTo(FeatureLevel.LAYOUT));
+    Command.Builder command = Command.newBuilder();
+    command.getObjectBuilder().getCreateBucketBuilder().setBucket("bucket");
+    var _ = apply(command.build());
+    command
+        .getCommitManifestBuilder()
+        .setBucket("bucket")
+        .setKey("old")
+        .getManifestBuilder()
+        .setIsInline(true)
+        .setSha256(ByteString.copyFrom(Digests.sha256().digest()));
+    var _ = apply(command.build());
+    command.getSpaceAlarmBuilder().setMemberId(1).setIsRaised(true);
+    var _ = apply(command.build());
+    var _ = apply(FeatureLevel.raiseTo(FeatureLevel.HIGHEST));
+
+    // The cleaner needs what is left above half of the reserve.
+    fullest = usage(RESERVE_BYTES * 6 / 10).room();
+    work();
+    assertThat(isIndexed()).isFalse();
+
+    fullest = usage(RESERVE_BYTES * 8 / 10).room();
+    work();
+    assertThat(isIndexed()).isTrue();
+  }
+
+  private static DiskSpace.Usage usage(long freeBytes) {
+    return new DiskSpace.Usage(1L << 40, freeBytes, RESERVE_BYTES);
+  }
+
+  private boolean isIndexed() {
+    try (ReadView view = store.view()) {
+      return SpaceIndex.isComplete(view);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.trivet.state.volumes.index;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.state.volumes.layers.StepBudget;
@@ -20,9 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: while the backfill has a position, exactly the rows before it are indexed.
  *
- * <p>The leader takes steps of 1,000 rows, which pause while a member's disk is nearly full. Until
- * they end, no blob is packed, a snapshot's deletion reads all saved rows of its volume, and a pass
- * of the cleaner reads all slices once for each 65,536 extents.
+ * <p>The leader takes steps of 1,000 rows. Until they end, the cleaner waits, and a snapshot's
+ * deletion reads all saved rows of its volume.
  */
 public final class IndexBackfill {
   private static final byte[] POSITION = "space-backfill".getBytes(US_ASCII);
@@ -34,9 +34,14 @@ public final class IndexBackfill {
 
   private IndexBackfill() {}
 
-  /** Whether a step has work. The index takes space, so it waits while a member has none. */
+  /**
+   * Whether a step has work. From level 10 on, a space alarm does not stop it, because the cleaner
+   * needs the index to free space.
+   */
   public static boolean hasBacklog(Rows rows) {
-    return position(rows) != null && Counter.SPACE_ALARMS.in(rows) == 0;
+    return position(rows) != null
+        && (Counter.SPACE_ALARMS.in(rows) == 0
+            || FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_7);
   }
 
   /**
