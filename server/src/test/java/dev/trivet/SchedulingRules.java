@@ -34,8 +34,8 @@ final class SchedulingRules {
    */
   private static final Set<String> MAY_DELAY =
       Set.of(
-          "AuthBootstrap",
           "Bootstrap",
+          "BootstrapServer",
           "CatchUpAppender",
           "CleanerDuty",
           "ClusterService",
