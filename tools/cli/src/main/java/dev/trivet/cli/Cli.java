@@ -23,6 +23,7 @@ import dev.trivet.cli.kv.TxnCommand;
 import dev.trivet.cli.kv.WatchCommand;
 import dev.trivet.cli.objects.BlobCommand;
 import dev.trivet.cli.objects.BucketCommand;
+import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Errors;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.settings.Settings;
@@ -42,7 +43,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 
 /** The program {@code trivet} as far as it talks to nodes. */
 public final class Cli {
@@ -96,13 +99,27 @@ public final class Cli {
   /** picocli applies these settings only to the subcommands that exist at the time. */
   private static CommandLine configure(CommandLine root) {
     Errors errors = new Errors();
-    return root.setExecutionExceptionHandler(errors)
+    return root.setExecutionStrategy(Cli::run)
+        .setExecutionExceptionHandler(errors)
         .setParameterExceptionHandler(errors)
         .setHelpFactory(CommandHelp::new)
         .setUsageHelpWidth(CommandHelp.WIDTH)
         .setCaseInsensitiveEnumValuesAllowed(true)
         // An argument that begins with '@' is a value, or another program's: see 'lock'.
         .setExpandAtFiles(false);
+  }
+
+  private static int run(ParseResult parsed) {
+    try {
+      return new CommandLine.RunLast().execute(parsed);
+    } finally {
+      CommandSpec command = parsed.asCommandLineList().getLast().getCommandSpec();
+      for (CommandSpec mixin : command.mixins().values()) {
+        if (mixin.userObject() instanceof Connection connection) {
+          connection.disconnect();
+        }
+      }
+    }
   }
 
   /** The client's subcommands. {@code CommandGroup} decides where the help lists each. */

@@ -1,7 +1,6 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.Cluster;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.FetchProgress;
@@ -16,11 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -35,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "waiting again; finish adding a learner with 'trivet cluster promote'.",
       "Example: trivet cluster add --storage n4"
     })
-final class ClusterAddCommand implements Callable<Integer> {
+final class ClusterAddCommand extends ClientAction {
   /** No progress is shown for an operation that finishes sooner. */
   private static final long QUIET_SECONDS = 1;
 
@@ -56,9 +53,6 @@ final class ClusterAddCommand implements Callable<Integer> {
   private static final long MANY_EXTENTS = 5_000;
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(paramLabel = "NAME", description = "The waiting node.")
   private String name = "";
@@ -84,26 +78,24 @@ final class ClusterAddCommand implements Callable<Integer> {
   private boolean force;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     if (isStorage && staysLearner) {
       throw ErrorCode.INVALID_ARGUMENT.exception("use either --storage or --learner");
     }
     if (!isStorage && (waits || !zone.isEmpty())) {
       throw ErrorCode.INVALID_ARGUMENT.exception("--zone and --wait need --storage");
     }
-    try (TrivetClient client = connection.connect()) {
-      if (isStorage) {
-        addStorage(client.cluster());
-        return 0;
-      }
-      MembersResponse members = admit(client.cluster().addAsync(name, force));
-      if (!staysLearner) {
-        ClusterCommand.printWarnings(members, output);
-        members = promote(client.cluster());
-      }
-      ClusterCommand.print(members, output);
-      return 0;
+    TrivetClient client = client();
+    if (isStorage) {
+      addStorage(client.cluster());
+      return;
     }
+    MembersResponse members = admit(client.cluster().addAsync(name, force));
+    if (!staysLearner) {
+      ClusterCommand.printWarnings(members, output);
+      members = promote(client.cluster());
+    }
+    ClusterCommand.print(members, output);
   }
 
   private void addStorage(Cluster cluster) throws InterruptedException {

@@ -2,11 +2,8 @@ package dev.trivet.cli.admin;
 
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.Cluster;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.api.MembersResponse;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -32,28 +29,25 @@ public final class ClusterCommand {
       name = "members",
       description = "List the members.",
       footer = "Example: trivet cluster members -o value")
-  int members(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      print(
-          MembersResponse.newBuilder()
-              .addAllMembers(client.cluster().status().getMembersList())
-              .build(),
-          output);
-      return 0;
-    }
+  void members(@Mixin Connection connection, @Mixin Output output) {
+    print(
+        MembersResponse.newBuilder()
+            .addAllMembers(connection.client().cluster().status().getMembersList())
+            .build(),
+        output);
   }
 
   @Command(
       name = "promote",
       description = "Promote a learner that has caught up to voter.",
       footer = "Example: trivet cluster promote n4")
-  int promote(
+  void promote(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = NAME, description = "The learner.") String name,
       @Option(names = "--force", description = "Promote it even if it is missing extents.")
           boolean force) {
-    return change(connection, output, cluster -> cluster.promote(name, force));
+    print(connection.client().cluster().promote(name, force), output);
   }
 
   @Command(
@@ -63,7 +57,7 @@ public final class ClusterCommand {
         "If the data is spread over the members, run 'trivet cluster drain NAME' first.",
         "Example: trivet cluster remove n2"
       })
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = NAME, description = "The member.") String name,
@@ -71,38 +65,30 @@ public final class ClusterCommand {
               names = "--force",
               description = "Remove it even if extents lose copies, and print what is lost.")
           boolean force) {
-    return change(connection, output, cluster -> cluster.remove(name, force));
+    print(connection.client().cluster().remove(name, force), output);
   }
 
   @Command(
       name = "zone",
       description = "Set a member's zone label. Copies and voters are kept in different zones.",
       footer = "Example: trivet cluster zone n1 rack-a")
-  int zone(
+  void zone(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = NAME, description = "The member.") String name,
       @Parameters(paramLabel = "ZONE", description = "The label; '' removes it.") String zone) {
-    return change(connection, output, cluster -> cluster.setZone(name, zone.strip()));
+    print(connection.client().cluster().setZone(name, zone.strip()), output);
   }
 
   @Command(
       name = "transfer-leader",
       description = "Transfer leadership to another voter.",
       footer = "Example: trivet cluster transfer-leader n3")
-  int transferLeader(
+  void transferLeader(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = NAME, description = "The new leader.") String name) {
-    return change(connection, output, cluster -> cluster.transferLeader(name));
-  }
-
-  private static int change(
-      Connection connection, Output output, Function<Cluster, MembersResponse> change) {
-    try (TrivetClient client = connection.connect()) {
-      print(change.apply(client.cluster()), output);
-      return 0;
-    }
+    print(connection.client().cluster().transferLeader(name), output);
   }
 
   static void printWarnings(MembersResponse members, Output output) {

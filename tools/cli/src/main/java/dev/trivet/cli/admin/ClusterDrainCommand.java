@@ -1,15 +1,11 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.Cluster;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.MembersResponse;
 import dev.trivet.proto.layout.MemberShare;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,9 +17,7 @@ import picocli.CommandLine.Parameters;
       "'trivet cluster remove NAME'. 'trivet cluster add --storage NAME' cancels the drain.",
       "Example: trivet cluster drain n4 --wait"
     })
-final class ClusterDrainCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class ClusterDrainCommand extends ClientAction {
 
   @Parameters(paramLabel = "NAME", description = "The member.")
   private String name = "";
@@ -34,26 +28,23 @@ final class ClusterDrainCommand implements Callable<Integer> {
   private boolean wasDraining;
 
   @Override
-  public Integer call() throws InterruptedException {
-    try (TrivetClient client = connection.connect()) {
-      Cluster cluster = client.cluster();
-      MembersResponse members =
-          LayoutCalls.retry(LayoutCalls.OUTAGE_LIMIT, output, () -> cluster.drain(name));
-      String next = "run 'trivet cluster remove " + name + "'";
-      if (waits) {
-        LayoutCalls.await(cluster, name, output, (_, share) -> isDrained(share));
-        members =
-            members.toBuilder()
-                .clearMembers()
-                .addAllMembers(cluster.status().getMembersList())
-                .build();
-        output.hint(name + " is drained; " + next);
-      } else {
-        output.hint("when 'trivet cluster status' shows " + name + " as drained, " + next);
-      }
-      ClusterCommand.print(members, output);
-      return 0;
+  protected void run() throws InterruptedException {
+    Cluster cluster = client().cluster();
+    MembersResponse members =
+        LayoutCalls.retry(LayoutCalls.OUTAGE_LIMIT, output, () -> cluster.drain(name));
+    String next = "run 'trivet cluster remove " + name + "'";
+    if (waits) {
+      LayoutCalls.await(cluster, name, output, (_, share) -> isDrained(share));
+      members =
+          members.toBuilder()
+              .clearMembers()
+              .addAllMembers(cluster.status().getMembersList())
+              .build();
+      output.hint(name + " is drained; " + next);
+    } else {
+      output.hint("when 'trivet cluster status' shows " + name + " as drained, " + next);
     }
+    ClusterCommand.print(members, output);
   }
 
   private boolean isDrained(MemberShare share) {

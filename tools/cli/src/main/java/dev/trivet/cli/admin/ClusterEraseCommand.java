@@ -1,9 +1,8 @@
 package dev.trivet.cli.admin;
 
 import dev.trivet.backup.transfer.BackupCalls;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.erasure.ErasureGrpc;
@@ -14,10 +13,8 @@ import dev.trivet.proto.erasure.GetErasureRequest;
 import dev.trivet.proto.erasure.StartErasureRequest;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -29,12 +26,9 @@ import picocli.CommandLine.Option;
       "goes on if it is interrupted. Exits with 7 if deleted data remains.",
       "Example: trivet cluster erase-deleted"
     })
-final class ClusterEraseCommand implements Callable<Integer> {
+final class ClusterEraseCommand extends ClientAction {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofSeconds(1);
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Option(
       names = "--overwritten",
@@ -43,11 +37,9 @@ final class ClusterEraseCommand implements Callable<Integer> {
   private boolean withOverwritten;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     ErasureStatus status;
-    try (TrivetClient client = connection.connect()) {
-      status = erase(client);
-    }
+    status = erase(client());
     ErasureRecord erasure = status.getLast();
     output.show(
         () -> status,
@@ -73,7 +65,6 @@ final class ClusterEraseCommand implements Callable<Integer> {
               "a member does not respond, and still has the deleted data"),
           "it removes the data when it returns; see 'trivet cluster status'");
     }
-    return 0;
   }
 
   private ErasureStatus erase(TrivetClient client) throws InterruptedException {

@@ -1,16 +1,13 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.monitor.Event;
 import dev.trivet.proto.monitor.GetEventsResponse;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -20,9 +17,7 @@ import picocli.CommandLine.Option;
       "Nodes keep the last 200 events in memory. Their logs have all audit entries.",
       "Example: trivet cluster events --audit"
     })
-final class ClusterEventsCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class ClusterEventsCommand extends ClientAction {
 
   @Option(
       names = "--audit",
@@ -30,18 +25,16 @@ final class ClusterEventsCommand implements Callable<Integer> {
   private boolean isAudit;
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      List<Event> events =
-          (isAudit ? client.cluster().auditEntries() : client.cluster().events())
-              .getEventsList()
-              .reversed();
-      output.show(
-          () -> GetEventsResponse.newBuilder().addAllEvents(events),
-          () -> events.stream().map(Event::getText).toList(),
-          () -> print(events));
-      return 0;
-    }
+  protected void run() {
+    TrivetClient client = client();
+    List<Event> events =
+        (isAudit ? client.cluster().auditEntries() : client.cluster().events())
+            .getEventsList()
+            .reversed();
+    output.show(
+        () -> GetEventsResponse.newBuilder().addAllEvents(events),
+        () -> events.stream().map(Event::getText).toList(),
+        () -> print(events));
   }
 
   private void print(List<Event> events) {

@@ -1,17 +1,14 @@
 package dev.trivet.cli.admin;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.Quantities;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.ClusterSettings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -29,11 +26,8 @@ import picocli.CommandLine.Parameters;
       "The last two apply, and are listed, after 'trivet cluster add --storage'.",
       "Example: trivet cluster set trash-retention 7d"
     })
-final class ClusterSetCommand implements Callable<Integer> {
+final class ClusterSetCommand extends ClientAction {
   private static final long MIB = 1 << 20;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(index = "0", arity = "0..1", paramLabel = "NAME", description = "The setting.")
   private String name = "";
@@ -42,26 +36,24 @@ final class ClusterSetCommand implements Callable<Integer> {
   private String value = "";
 
   @Override
-  public Integer call() {
+  protected void run() {
     ClusterSettings change = name.isEmpty() ? null : change();
-    try (TrivetClient client = connection.connect()) {
-      boolean hasLayout = client.cluster().requireSupported().hasLayout();
-      ClusterSettings all =
-          change == null ? client.settings().get() : client.settings().change(change);
-      List<String> lines = new ArrayList<>();
-      lines.add("storage-access " + (all.getIsStorageOpen() ? "open" : "owner"));
-      lines.add("trash-retention " + duration(all.getTrashRetentionMillis()));
-      boolean isAboutMoves =
-          change != null && (change.hasHealAfterMillis() || change.hasMoveBytesPerSecond());
-      if (isAboutMoves || hasLayout) {
-        long rate = all.getMoveBytesPerSecond();
-        lines.add("heal-after " + duration(all.getHealAfterMillis()));
-        lines.add(
-            "move-rate " + (rate > 0 && rate % MIB == 0 ? rate / MIB + "m" : Long.toString(rate)));
-      }
-      output.show(() -> all, () -> lines, () -> lines.forEach(output::line));
-      return 0;
+    TrivetClient client = client();
+    boolean hasLayout = client.cluster().requireSupported().hasLayout();
+    ClusterSettings all =
+        change == null ? client.settings().get() : client.settings().change(change);
+    List<String> lines = new ArrayList<>();
+    lines.add("storage-access " + (all.getIsStorageOpen() ? "open" : "owner"));
+    lines.add("trash-retention " + duration(all.getTrashRetentionMillis()));
+    boolean isAboutMoves =
+        change != null && (change.hasHealAfterMillis() || change.hasMoveBytesPerSecond());
+    if (isAboutMoves || hasLayout) {
+      long rate = all.getMoveBytesPerSecond();
+      lines.add("heal-after " + duration(all.getHealAfterMillis()));
+      lines.add(
+          "move-rate " + (rate > 0 && rate % MIB == 0 ? rate / MIB + "m" : Long.toString(rate)));
     }
+    output.show(() -> all, () -> lines, () -> lines.forEach(output::line));
   }
 
   private static String duration(long millis) {

@@ -1,7 +1,7 @@
 package dev.trivet.cli.admin;
 
 import dev.trivet.cli.backup.StandbyCommand;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.Seconds;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
@@ -21,10 +21,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -37,11 +35,8 @@ import picocli.CommandLine.Option;
       "on timeout.",
       "Example: trivet cluster status --wait-healthy 60"
     })
-final class ClusterStatusCommand implements Callable<Integer> {
+final class ClusterStatusCommand extends ClientAction {
   private static final long PAUSE_MILLIS = 200;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Option(
       names = {"--wait-whole", "--wait-healthy"},
@@ -56,18 +51,16 @@ final class ClusterStatusCommand implements Callable<Integer> {
   private boolean listsDuties;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     if (waitSeconds < 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--wait-healthy is " + waitSeconds + " s; it must be at least 0");
     }
-    try (TrivetClient client = connection.connect()) {
-      if (waitSeconds == 0) {
-        print(client.cluster().status());
-      } else {
-        awaitWhole(client);
-      }
-      return 0;
+    TrivetClient client = client();
+    if (waitSeconds == 0) {
+      print(client.cluster().status());
+    } else {
+      awaitWhole(client);
     }
   }
 

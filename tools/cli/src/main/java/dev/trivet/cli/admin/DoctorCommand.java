@@ -6,8 +6,7 @@ import dev.trivet.cli.doctor.Check;
 import dev.trivet.cli.doctor.MachineChecks;
 import dev.trivet.cli.doctor.NodeChecks;
 import dev.trivet.cli.doctor.SupportBundle;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
@@ -20,10 +19,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -33,9 +30,7 @@ import picocli.CommandLine.Option;
       "Exits with 7 if a check fails. Warnings do not count as failures.",
       "Example: trivet doctor --data-dir /var/lib/trivet"
     })
-public final class DoctorCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class DoctorCommand extends ClientAction {
 
   @Option(
       names = {"--folder", "--data-dir"},
@@ -56,7 +51,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private @Nullable String bundle;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void run() throws IOException, InterruptedException {
     Path bundleFile = bundle == null ? null : newBundleFile(bundle);
     List<Check> checks = new ArrayList<>();
     checks.add(MachineChecks.java());
@@ -71,7 +66,6 @@ public final class DoctorCommand implements Callable<Integer> {
     if (failed > 0) {
       throw ErrorCode.CHECK_FAILED.exception(failed + " of " + checks.size() + " checks failed");
     }
-    return 0;
   }
 
   private static Path newBundleFile(String name) {

@@ -45,10 +45,9 @@ public final class ScrubCommand {
       @Option(names = "--wait", description = WAIT) boolean waits)
       throws InterruptedException {
     long bytesPerSecond = Quantities.rate("--read-rate", rate, output::hint);
-    try (TrivetClient client = connection.connect()) {
-      ScrubStatus status = client.scrubs().start(bytesPerSecond);
-      return report(waits ? awaitEnd(client) : status, output);
-    }
+    TrivetClient client = connection.client();
+    ScrubStatus status = client.scrubs().start(bytesPerSecond);
+    return report(waits ? awaitEnd(client) : status, output);
   }
 
   @Command(
@@ -63,9 +62,8 @@ public final class ScrubCommand {
       @Mixin Output output,
       @Option(names = "--wait", description = WAIT) boolean waits)
       throws InterruptedException {
-    try (TrivetClient client = connection.connect()) {
-      return report(waits ? awaitEnd(client) : client.scrubs().status(), output);
-    }
+    TrivetClient client = connection.client();
+    return report(waits ? awaitEnd(client) : client.scrubs().status(), output);
   }
 
   private static ScrubStatus awaitEnd(TrivetClient client) throws InterruptedException {

@@ -4,7 +4,6 @@ import dev.trivet.cli.backup.RevisionBump;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.SnapshotFile;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
@@ -40,7 +39,7 @@ public final class SnapshotCommand {
       name = "save",
       description = "Save all keys with their history, leases, users and roles to a file.",
       footer = "Example: trivet snapshot save keys.snapshot")
-  int save(
+  void save(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -54,13 +53,15 @@ public final class SnapshotCommand {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           file + " already exists; use --force to overwrite it");
     }
-    try (TrivetClient client = connection.connect()) {
-      print(output, "saved", client.snapshots().save(file, every(REPORT_BYTES, "bytes saved")));
+    try {
+      print(
+          output,
+          "saved",
+          connection.client().snapshots().save(file, every(REPORT_BYTES, "bytes saved")));
       if (!output.isJson()) {
         output.hint(
             "not included: blobs, volumes and S3 access keys; 'trivet backup create' saves everything");
       }
-      return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file, e);
     }
@@ -70,13 +71,12 @@ public final class SnapshotCommand {
       name = "verify",
       description = "Verify the checksums of a snapshot file.",
       footer = "Example: trivet snapshot verify keys.snapshot")
-  int verify(
+  void verify(
       @Mixin Output output,
       @Parameters(paramLabel = FILE, description = "The snapshot file.") Path file)
       throws IOException {
     try {
       print(output, "intact", SnapshotFile.verify(file));
-      return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file, e);
     }
@@ -90,18 +90,20 @@ public final class SnapshotCommand {
             + " before. If the restore is interrupted, run it again.",
         "Example: trivet snapshot restore keys.snapshot"
       })
-  int restore(
+  void restore(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = FILE, description = "The snapshot file.") Path file,
       @Mixin RevisionBump bump)
       throws IOException {
-    try (TrivetClient client = connection.connect()) {
+    try {
       print(
           output,
           "restored",
-          client.snapshots().restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
-      return 0;
+          connection
+              .client()
+              .snapshots()
+              .restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
     } catch (IOException e) {
       throw FileErrors.naming(file, e);
     }

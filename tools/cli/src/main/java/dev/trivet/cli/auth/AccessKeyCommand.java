@@ -26,7 +26,7 @@ public final class AccessKeyCommand {
       footer = "Example: trivet access-key create --bucket photos --expires 90d",
       description =
           "Create a key for one bucket, or with a user's rights. The secret key is shown only once.")
-  int create(
+  void create(
       @Mixin Connection connection,
       @Mixin Output output,
       @Mixin AccessKeySettings settings,
@@ -37,22 +37,19 @@ public final class AccessKeyCommand {
               description = "The key has at most this user's rights. Default with --bucket: you.")
           String user) {
     CreateAccessKeyRequest request = settings.request(user);
-    try (TrivetClient client = connection.connect()) {
-      AccessKey key = client.access().createAccessKey(request);
-      output.show(
-          () -> key,
-          () -> List.of(key.getAccessKeyId(), key.getSecretAccessKey()),
-          () -> {
-            output.line("AWS_ACCESS_KEY_ID=" + key.getAccessKeyId());
-            output.line("AWS_SECRET_ACCESS_KEY=" + key.getSecretAccessKey());
-            output.hint("Save the secret key now: it cannot be shown again.");
-            if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
-              output.hint(
-                  "The node runs without --secret, so anyone who can read a data directory can compute it.");
-            }
-          });
-      return 0;
-    }
+    AccessKey key = connection.client().access().createAccessKey(request);
+    output.show(
+        () -> key,
+        () -> List.of(key.getAccessKeyId(), key.getSecretAccessKey()),
+        () -> {
+          output.line("AWS_ACCESS_KEY_ID=" + key.getAccessKeyId());
+          output.line("AWS_SECRET_ACCESS_KEY=" + key.getSecretAccessKey());
+          output.hint("Save the secret key now: it cannot be shown again.");
+          if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
+            output.hint(
+                "The node runs without --secret, so anyone who can read a data directory can compute it.");
+          }
+        });
   }
 
   @Command(
@@ -66,7 +63,7 @@ public final class AccessKeyCommand {
         "rejected. In JSON, quotation marks and '$' within a value are taken literally.",
         "Example: trivet access-key import alice credentials.json"
       })
-  int importKey(
+  void importKey(
       @Mixin Connection connection,
       @Mixin Output output,
       @Mixin AccessKeySettings settings,
@@ -84,17 +81,14 @@ public final class AccessKeyCommand {
           String file) {
     ImportAccessKeyRequest request =
         CredentialsText.read(file).setSettings(settings.request(user)).build();
-    try (TrivetClient client = connection.connect()) {
-      AccessKey key = client.access().importAccessKey(request);
-      output.show(
-          () -> key,
-          () -> List.of(key.getAccessKeyId()),
-          () -> output.line("imported access key " + key.getAccessKeyId()));
-      if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
-        output.hint(
-            "The key was imported without --secret on the node, so anyone who can read a data directory can decrypt it.");
-      }
-      return 0;
+    AccessKey key = connection.client().access().importAccessKey(request);
+    output.show(
+        () -> key,
+        () -> List.of(key.getAccessKeyId()),
+        () -> output.line("imported access key " + key.getAccessKeyId()));
+    if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
+      output.hint(
+          "The key was imported without --secret on the node, so anyone who can read a data directory can decrypt it.");
     }
   }
 
@@ -102,7 +96,7 @@ public final class AccessKeyCommand {
       name = "ls",
       footer = "Example: trivet access-key ls alice",
       description = "List access keys, without their secret keys.")
-  int list(
+  void list(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -111,45 +105,37 @@ public final class AccessKeyCommand {
               defaultValue = "",
               description = "Only this user's keys.")
           String user) {
-    try (TrivetClient client = connection.connect()) {
-      List<AccessKey> keys = client.access().accessKeys(user);
-      output.show(
-          () -> ListAccessKeysResponse.newBuilder().addAllKeys(keys),
-          () -> keys.stream().map(AccessKey::getAccessKeyId).toList(),
-          () -> table(keys, client.access().isEnabled()).print(output));
-      return 0;
-    }
+    TrivetClient client = connection.client();
+    List<AccessKey> keys = client.access().accessKeys(user);
+    output.show(
+        () -> ListAccessKeysResponse.newBuilder().addAllKeys(keys),
+        () -> keys.stream().map(AccessKey::getAccessKeyId).toList(),
+        () -> table(keys, client.access().isEnabled()).print(output));
   }
 
   @Command(
       name = "confirm",
       footer = "Example: trivet access-key confirm TKQ4ZJ7M2XW5RB6NHD3C",
       description = "Let keys work that were created while authentication was off.")
-  int confirm(
+  void confirm(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ID", arity = "1..*", description = "The access key ids.")
           List<String> ids) {
-    try (TrivetClient client = connection.connect()) {
-      ids.forEach(client.access()::confirmAccessKey);
-      output.done("confirmed " + String.join(", ", ids));
-      return 0;
-    }
+    ids.forEach(connection.client().access()::confirmAccessKey);
+    output.done("confirmed " + String.join(", ", ids));
   }
 
   @Command(
       name = "rm",
       footer = "Example: trivet access-key rm TKQ4ZJ7M2XW5RB6NHD3C",
       description = "Delete an access key. Its presigned URLs stop working too.")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ID", description = "The access key id.") String id) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().deleteAccessKey(id);
-      output.done("deleted access key " + id);
-      return 0;
-    }
+    connection.client().access().deleteAccessKey(id);
+    output.done("deleted access key " + id);
   }
 
   private static Table table(List<AccessKey> keys, boolean hasAuthentication) {

@@ -24,46 +24,38 @@ public final class AuthCommand {
       description =
           "Require a user for every request. The root user must exist; it is granted the root role.",
       footer = "Example: trivet auth enable")
-  int enable(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      if (!client.access().isEnabled()) {
-        grantRoot(client);
-        // Read first: afterwards this client may have no credentials.
-        List<String> warnings = warnings(client);
-        client.access().enable();
-        warnings.forEach(output::hint);
-      }
-      output.done("authentication is on");
-      return 0;
+  void enable(@Mixin Connection connection, @Mixin Output output) {
+    TrivetClient client = connection.client();
+    if (!client.access().isEnabled()) {
+      grantRoot(client);
+      // Read first: afterwards this client may have no credentials.
+      List<String> warnings = warnings(client);
+      client.access().enable();
+      warnings.forEach(output::hint);
     }
+    output.done("authentication is on");
   }
 
   @Command(
       name = "disable",
       description = "Allow every client full access.",
       footer = "Example: trivet auth disable --user root")
-  int disable(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().disable();
-      output.done("authentication is off");
-      return 0;
-    }
+  void disable(@Mixin Connection connection, @Mixin Output output) {
+    connection.client().access().disable();
+    output.done("authentication is off");
   }
 
   @Command(
       name = "status",
       description = "Print whether authentication is enabled.",
       footer = "Example: trivet auth status")
-  int status(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      boolean isEnabled = client.access().isEnabled();
-      String state = isEnabled ? "on" : "off";
-      output.show(
-          () -> AuthStatusResponse.newBuilder().setEnabled(isEnabled),
-          () -> List.of(state),
-          () -> output.line("authentication is " + state));
-      return 0;
-    }
+  void status(@Mixin Connection connection, @Mixin Output output) {
+    boolean isEnabled = connection.client().access().isEnabled();
+    String state = isEnabled ? "on" : "off";
+    output.show(
+        () -> AuthStatusResponse.newBuilder().setEnabled(isEnabled),
+        () -> List.of(state),
+        () -> output.line("authentication is " + state));
   }
 
   /**

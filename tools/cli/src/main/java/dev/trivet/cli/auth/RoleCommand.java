@@ -39,76 +39,64 @@ public final class RoleCommand {
       name = "add",
       description = "Add a role without permissions.",
       footer = "Example: trivet role add backup")
-  int add(
+  void add(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().addRole(role);
-      output.done("added role " + role);
-      return 0;
-    }
+    connection.client().access().addRole(role);
+    output.done("added role " + role);
   }
 
   @Command(
       name = "rm",
       description = "Delete a role and revoke it from its users.",
       footer = "Example: trivet role rm backup")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().deleteRole(role);
-      output.done("deleted role " + role);
-      return 0;
-    }
+    connection.client().access().deleteRole(role);
+    output.done("deleted role " + role);
   }
 
   @Command(name = "ls", description = "List the roles.", footer = "Example: trivet role ls")
-  int list(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      List<String> roles = client.access().roles();
-      output.show(
-          () -> AuthRoleListResponse.newBuilder().addAllRoles(roles),
-          () -> roles,
-          () -> roles.forEach(output::line));
-      return 0;
-    }
+  void list(@Mixin Connection connection, @Mixin Output output) {
+    List<String> roles = connection.client().access().roles();
+    output.show(
+        () -> AuthRoleListResponse.newBuilder().addAllRoles(roles),
+        () -> roles,
+        () -> roles.forEach(output::line));
   }
 
   @Command(
       name = "get",
       description = "List a role's permissions.",
       footer = "Example: trivet role get backup")
-  int get(
+  void get(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role) {
-    try (TrivetClient client = connection.connect()) {
-      RoleRecord found = client.access().role(role);
-      List<String> lines = describe(found);
-      output.show(
-          () -> found,
-          () -> lines,
-          () -> {
-            output.line(
-                "role "
-                    + role
-                    + (role.equals("root")
-                        ? ": full access"
-                        : lines.isEmpty() ? ": no permissions" : ""));
-            lines.forEach(line -> output.line("  " + line));
-          });
-      return 0;
-    }
+    RoleRecord found = connection.client().access().role(role);
+    List<String> lines = describe(found);
+    output.show(
+        () -> found,
+        () -> lines,
+        () -> {
+          output.line(
+              "role "
+                  + role
+                  + (role.equals("root")
+                      ? ": full access"
+                      : lines.isEmpty() ? ": no permissions" : ""));
+          lines.forEach(line -> output.line("  " + line));
+        });
   }
 
   @Command(
       name = "grant",
       description = "Grant a permission to a role.",
       footer = "Example: trivet role grant backup read volume --prefix db-")
-  int grant(
+  void grant(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role,
@@ -120,22 +108,20 @@ public final class RoleCommand {
               names = "--prefix",
               description = "NAME is a prefix; an empty one matches every name.")
           boolean isPrefix) {
-    try (TrivetClient client = connection.connect()) {
-      if (kind == Kind.key) {
-        client.access().grant(role, keys(right, name, isPrefix));
-      } else {
-        client.access().grant(role, storage(right, kind, name, isPrefix));
-      }
-      output.done("updated role " + role);
-      return 0;
+    TrivetClient client = connection.client();
+    if (kind == Kind.key) {
+      client.access().grant(role, keys(right, name, isPrefix));
+    } else {
+      client.access().grant(role, storage(right, kind, name, isPrefix));
     }
+    output.done("updated role " + role);
   }
 
   @Command(
       name = "revoke",
       description = "Revoke a permission from a role.",
       footer = "Example: trivet role revoke backup volume --prefix db-")
-  int revoke(
+  void revoke(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role,
@@ -145,15 +131,13 @@ public final class RoleCommand {
               names = "--prefix",
               description = "NAME is a prefix; an empty one matches every name.")
           boolean isPrefix) {
-    try (TrivetClient client = connection.connect()) {
-      if (kind == Kind.key) {
-        client.access().revoke(role, keys(Right.read, name, isPrefix));
-      } else {
-        client.access().revoke(role, storage(Right.read, kind, name, isPrefix));
-      }
-      output.done("updated role " + role);
-      return 0;
+    TrivetClient client = connection.client();
+    if (kind == Kind.key) {
+      client.access().revoke(role, keys(Right.read, name, isPrefix));
+    } else {
+      client.access().revoke(role, storage(Right.read, kind, name, isPrefix));
     }
+    output.done("updated role " + role);
   }
 
   private static Permission keys(Right right, String name, boolean isPrefix) {

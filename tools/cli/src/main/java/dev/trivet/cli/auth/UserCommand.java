@@ -23,7 +23,7 @@ public final class UserCommand {
       name = "add",
       description = "Add a user without any rights.",
       footer = "Example: trivet user add alice --new-password-file alice.txt")
-  int add(
+  void add(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER[:PASSWORD]", description = "The user.") String given,
@@ -41,22 +41,20 @@ public final class UserCommand {
     if (hasNoPassword && (file != null || !user.equals(given))) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give a password or --no-password, not both");
     }
-    try (TrivetClient client = connection.connect()) {
-      if (hasNoPassword) {
-        client.access().addUserWithoutPassword(user);
-      } else {
-        client.access().addUser(user, NewPassword.read(given, file));
-      }
-      output.done("added user " + user);
-      return 0;
+    TrivetClient client = connection.client();
+    if (hasNoPassword) {
+      client.access().addUserWithoutPassword(user);
+    } else {
+      client.access().addUser(user, NewPassword.read(given, file));
     }
+    output.done("added user " + user);
   }
 
   @Command(
       name = "passwd",
       description = "Change a user's password.",
       footer = "Example: trivet user passwd alice")
-  int changePassword(
+  void changePassword(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER[:PASSWORD]", description = "The user.") String given,
@@ -67,61 +65,49 @@ public final class UserCommand {
                   "Read the new password from this file instead of the terminal or standard input.")
           @Nullable Path file) {
     String user = NewPassword.userIn(given);
-    try (TrivetClient client = connection.connect()) {
-      client.access().changePassword(user, NewPassword.read(given, file));
-      output.done("changed the password of user " + user);
-      return 0;
-    }
+    connection.client().access().changePassword(user, NewPassword.read(given, file));
+    output.done("changed the password of user " + user);
   }
 
   @Command(
       name = "rm",
       description = "Delete a user and its access keys. Its volumes and buckets pass to root.",
       footer = "Example: trivet user rm alice")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER", description = "The user.") String user) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().deleteUser(user);
-      output.done("deleted user " + user);
-      return 0;
-    }
+    connection.client().access().deleteUser(user);
+    output.done("deleted user " + user);
   }
 
   @Command(name = "ls", description = "List the users.", footer = "Example: trivet user ls")
-  int list(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      List<String> users = client.access().users();
-      output.show(
-          () -> AuthUserListResponse.newBuilder().addAllUsers(users),
-          () -> users,
-          () -> users.forEach(output::line));
-      return 0;
-    }
+  void list(@Mixin Connection connection, @Mixin Output output) {
+    List<String> users = connection.client().access().users();
+    output.show(
+        () -> AuthUserListResponse.newBuilder().addAllUsers(users),
+        () -> users,
+        () -> users.forEach(output::line));
   }
 
   @Command(
       name = "get",
       description = "List a user's roles.",
       footer = "Example: trivet user get alice")
-  int get(
+  void get(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER", description = "The user.") String user) {
-    try (TrivetClient client = connection.connect()) {
-      List<String> roles = client.access().rolesOf(user);
-      output.show(
-          () -> AuthUserGetResponse.newBuilder().addAllRoles(roles),
-          () -> roles,
-          () ->
-              output.line(
-                  "user "
-                      + user
-                      + ", roles: "
-                      + (roles.isEmpty() ? "none" : String.join(", ", roles))));
-      return 0;
-    }
+    List<String> roles = connection.client().access().rolesOf(user);
+    output.show(
+        () -> AuthUserGetResponse.newBuilder().addAllRoles(roles),
+        () -> roles,
+        () ->
+            output.line(
+                "user "
+                    + user
+                    + ", roles: "
+                    + (roles.isEmpty() ? "none" : String.join(", ", roles))));
   }
 
   @Command(
@@ -131,31 +117,25 @@ public final class UserCommand {
         "The built-in roles volume-creator and bucket-creator let it create volumes and buckets.",
         "Example: trivet user grant-role alice backup"
       })
-  int grantRole(
+  void grantRole(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER", description = "The user.") String user,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().grantRole(user, role);
-      output.done("granted role " + role + " to user " + user);
-      return 0;
-    }
+    connection.client().access().grantRole(user, role);
+    output.done("granted role " + role + " to user " + user);
   }
 
   @Command(
       name = "revoke-role",
       description = "Revoke a role from a user.",
       footer = "Example: trivet user revoke-role alice backup")
-  int revokeRole(
+  void revokeRole(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "USER", description = "The user.") String user,
       @Parameters(paramLabel = "ROLE", description = "The role.") String role) {
-    try (TrivetClient client = connection.connect()) {
-      client.access().revokeRole(user, role);
-      output.done("revoked role " + role + " from user " + user);
-      return 0;
-    }
+    connection.client().access().revokeRole(user, role);
+    output.done("revoked role " + role + " from user " + user);
   }
 }

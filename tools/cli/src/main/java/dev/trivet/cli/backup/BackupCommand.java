@@ -57,7 +57,7 @@ public final class BackupCommand {
         "-o value prints the IDs or names.",
         "Example: trivet backup ls --repo /mnt/backups"
       })
-  int list(
+  void list(
       @Mixin Output output,
       @Mixin RepositoryOptions repo,
       @Mixin S3KeyOptions accessKey,
@@ -96,7 +96,6 @@ public final class BackupCommand {
         output.hint(LostData.describe(backup));
       }
     }
-    return 0;
   }
 
   @Command(

@@ -7,10 +7,9 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -27,7 +26,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,11 +40,9 @@ import picocli.CommandLine.Option;
       "prints the backup's ID. If the cluster has lost data, it saves the rest and exits with 7.",
       "Example: trivet backup create --repo /mnt/backups --repo-key-file backup.key"
     })
-final class BackupCreateCommand implements Callable<Integer> {
+final class BackupCreateCommand extends ClientAction {
   private static final Duration RETRY_DELAY = Duration.ofMinutes(5);
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
   @Mixin private final RetentionOptions keep = new RetentionOptions();
@@ -72,7 +68,7 @@ final class BackupCreateCommand implements Callable<Integer> {
   private boolean mayBePlain;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     Retention retention = keep.retention();
     definitions.check();
     if (every == null) {
@@ -92,7 +88,7 @@ final class BackupCreateCommand implements Callable<Integer> {
             "restore what is lost from an earlier backup, or delete it; then back up again");
       }
       PruneFindings.requireNone(pruned, retention);
-      return 0;
+      return;
     }
     BackupSchedule schedule =
         Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);

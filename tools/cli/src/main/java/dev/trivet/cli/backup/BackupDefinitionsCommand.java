@@ -2,9 +2,8 @@ package dev.trivet.cli.backup;
 
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.installer.restore.SwarmSecrets;
@@ -15,7 +14,6 @@ import dev.trivet.proto.definitions.SavedService;
 import dev.trivet.proto.webhooks.ExportedWebhook;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,9 +27,7 @@ import picocli.CommandLine.Parameters;
       "-o json prints the services' variables too. 'trivet swarm redeploy' creates the services.",
       "Example: trivet backup definitions --repo /mnt/backups --restore-webhooks"
     })
-final class BackupDefinitionsCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BackupDefinitionsCommand extends ClientAction {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
@@ -45,7 +41,7 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
   private boolean restoresWebhooks;
 
   @Override
-  public Integer call() {
+  protected void run() {
     Definitions definitions;
     try (Storage storage = repo.storage(accessKey);
         TerminalProgress progress = new TerminalProgress(output)) {
@@ -61,7 +57,7 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
     }
     if (restoresWebhooks) {
       restore(definitions.getWebhooksList());
-      return 0;
+      return;
     }
     List<SavedService> services = definitions.getSwarm().getServicesList();
     output.show(
@@ -76,7 +72,6 @@ final class BackupDefinitionsCommand implements Callable<Integer> {
     if (!secrets.isEmpty()) {
       output.hint(DefinitionsOption.describeLacking(secrets));
     }
-    return 0;
   }
 
   /** Only their names remain. */

@@ -1,16 +1,12 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.transfer.ScheduleReport;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSchedule;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -20,9 +16,7 @@ import picocli.CommandLine.Option;
       "'backup create --every' and 'swarm backup' do this by themselves.",
       "Example: trivet backup expect --every 1h --verify-every 7d"
     })
-final class BackupExpectCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BackupExpectCommand extends ClientAction {
 
   @Option(names = "--every", paramLabel = "DURATION", description = "The interval of the backups.")
   private @Nullable String every;
@@ -39,7 +33,7 @@ final class BackupExpectCommand implements Callable<Integer> {
   private boolean resets;
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (resets == (every != null)) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give either --every or --reset");
     }
@@ -47,15 +41,12 @@ final class BackupExpectCommand implements Callable<Integer> {
         every == null
             ? BackupSchedule.getDefaultInstance()
             : Intervals.schedule(every, verifyEvery, output);
-    try (TrivetClient client = connection.connect()) {
-      new ScheduleReport(client).expect(schedule);
-    }
+    new ScheduleReport(client()).expect(schedule);
     output.show(
         () -> schedule,
         List::of,
         () ->
             output.line(
                 "the verdict expects a backup every " + (every == null ? "day" : every.strip())));
-    return 0;
   }
 }

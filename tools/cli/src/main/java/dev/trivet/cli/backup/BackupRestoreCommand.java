@@ -9,10 +9,9 @@ import dev.trivet.backup.RestoreTransfer;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -22,7 +21,6 @@ import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -37,9 +35,7 @@ import picocli.CommandLine.Parameters;
       "Run it again after an interruption. Exits with 7 or 8 if data is lost. -o value prints the ID.",
       "Example: trivet backup restore --repo /mnt/backups --volume db --as db-restored"
     })
-final class BackupRestoreCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BackupRestoreCommand extends ClientAction {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
@@ -67,7 +63,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
   @Mixin private final RevisionBump bump = new RevisionBump();
 
   @Override
-  public Integer call() {
+  protected void run() {
     RestoreTransfer.Target target = target();
     boolean hasPaths = !files.paths().isEmpty();
     files.requireSuitable(target.kind());
@@ -92,7 +88,7 @@ final class BackupRestoreCommand implements Callable<Integer> {
       }
       if (report == null) {
         output.done("the restore is cancelled");
-        return 0;
+        return;
       }
       output.show(() -> report, () -> List.of(report.getBackupId()), () -> print(report, target));
       if (isEverything) {
@@ -105,7 +101,6 @@ final class BackupRestoreCommand implements Callable<Integer> {
       }
       RestoreLosses.requireNoDamage(report, output::hint);
       requireComplete(report, repository);
-      return 0;
     }
   }
 

@@ -34,16 +34,13 @@ public final class StandbyCommand {
         "The lag is the age of that backup. -o value prints it in seconds.",
         "Example: trivet standby status"
       })
-  int status(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      StandbyStatus status = require(client);
-      boolean hasLag = status.getPhase() != Phase.PROMOTED && !status.getBackupId().isEmpty();
-      output.show(
-          () -> status,
-          () -> hasLag ? List.of(Long.toString(status.getLagMillis() / 1000)) : List.of(),
-          () -> describe(status).forEach(output::line));
-      return 0;
-    }
+  void status(@Mixin Connection connection, @Mixin Output output) {
+    StandbyStatus status = require(connection.client());
+    boolean hasLag = status.getPhase() != Phase.PROMOTED && !status.getBackupId().isEmpty();
+    output.show(
+        () -> status,
+        () -> hasLag ? List.of(Long.toString(status.getLagMillis() / 1000)) : List.of(),
+        () -> describe(status).forEach(output::line));
   }
 
   @Command(
@@ -55,7 +52,7 @@ public final class StandbyCommand {
         "-o value prints the ID of the backup that the cluster holds.",
         "Example: trivet standby promote"
       })
-  int promote(
+  void promote(
       @Mixin Connection connection,
       @Mixin Output output,
       @Option(
@@ -65,19 +62,16 @@ public final class StandbyCommand {
       @Mixin RevisionBump bump) {
     Promotion promotion =
         Promotion.newBuilder().setAllowEmpty(allowEmpty).setRevisionBump(bump.count()).build();
-    try (TrivetClient client = connection.connect()) {
-      Phase phase = require(client).getPhase();
-      if (phase == Phase.COMPARING || phase == Phase.MERGING) {
-        output.hint("waiting until the standby has applied the backup that it has received");
-      }
-      StandbyStatus status = new StandbyClient(client).promote(promotion);
-      output.show(
-          () -> status,
-          () -> List.of(status.getBackupId()),
-          () -> describe(status).forEach(output::line));
-
-      return 0;
+    TrivetClient client = connection.client();
+    Phase phase = require(client).getPhase();
+    if (phase == Phase.COMPARING || phase == Phase.MERGING) {
+      output.hint("waiting until the standby has applied the backup that it has received");
     }
+    StandbyStatus status = new StandbyClient(client).promote(promotion);
+    output.show(
+        () -> status,
+        () -> List.of(status.getBackupId()),
+        () -> describe(status).forEach(output::line));
   }
 
   private static StandbyStatus require(TrivetClient client) {

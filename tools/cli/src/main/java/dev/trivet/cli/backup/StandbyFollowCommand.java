@@ -5,9 +5,8 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.standby.StandbyClient;
 import dev.trivet.backup.standby.StandbyUpdate;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -24,7 +23,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,11 +36,9 @@ import picocli.CommandLine.Option;
       "at any time, and ends when the standby is promoted. -o value prints each applied backup's ID.",
       "Example: trivet standby follow --repo /mnt/backups --repo-key-file backup.key"
     })
-final class StandbyFollowCommand implements Callable<Integer> {
+final class StandbyFollowCommand extends ClientAction {
   private static final Duration HEARTBEAT = Duration.ofMinutes(1);
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
   @Mixin private final FollowOptions follow = new FollowOptions();
@@ -50,7 +46,8 @@ final class StandbyFollowCommand implements Callable<Integer> {
   @Option(names = "--once", description = "Apply the newest backup, and exit.")
   private boolean isOnce;
 
-  @GuardedBy("this") private final FollowerReport.Builder report = FollowerReport.newBuilder();
+  @GuardedBy("this")
+  private final FollowerReport.Builder report = FollowerReport.newBuilder();
 
   private BackupListing listing = BackupListing.getDefaultInstance();
 
@@ -58,23 +55,21 @@ final class StandbyFollowCommand implements Callable<Integer> {
   private volatile Phase phase = Phase.NONE;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     FollowerReport settings = follow.report(output);
-    try (TrivetClient client = connection.connect()) {
-      // Fails within --timeout if the endpoints or the login are wrong.
-      FollowerReport former = client.cluster().status().getStandby().getFollower();
-      synchronized (this) {
-        report.mergeFrom(former).mergeFrom(settings);
-        if (isOnce) {
-          report.clearIntervalMillis();
-        }
-      }
+    TrivetClient client = client();
+    // Fails within --timeout if the endpoints or the login are wrong.
+    FollowerReport former = client.cluster().status().getStandby().getFollower();
+    synchronized (this) {
+      report.mergeFrom(former).mergeFrom(settings);
       if (isOnce) {
-        attempt(client);
-      } else {
-        keepFollowing(client, Duration.ofMillis(settings.getIntervalMillis()));
+        report.clearIntervalMillis();
       }
-      return 0;
+    }
+    if (isOnce) {
+      attempt(client);
+    } else {
+      keepFollowing(client, Duration.ofMillis(settings.getIntervalMillis()));
     }
   }
 

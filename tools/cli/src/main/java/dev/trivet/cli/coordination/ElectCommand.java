@@ -6,7 +6,6 @@ import com.google.protobuf.Value;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Termination;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.locks.Election;
@@ -70,20 +69,18 @@ public final class ElectCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     tellCommand(spec.commandLine().getParseResult());
-    try (TrivetClient client = connection.connect()) {
-      Election election = new Election(client, name, turn.ttl());
-      if (isShowing) {
-        print(
-            election
-                .leader()
-                .orElseThrow(
-                    () ->
-                        ErrorCode.KEY_NOT_FOUND.exception(
-                            "there is no leader in election '" + name + "'")));
-        return 0;
-      }
-      return isListening ? listen(election) : lead(election);
+    Election election = new Election(connection.client(), name, turn.ttl());
+    if (isShowing) {
+      print(
+          election
+              .leader()
+              .orElseThrow(
+                  () ->
+                      ErrorCode.KEY_NOT_FOUND.exception(
+                          "there is no leader in election '" + name + "'")));
+      return 0;
     }
+    return isListening ? listen(election) : lead(election);
   }
 
   /**

@@ -34,7 +34,7 @@ public final class LeaseCommand {
         "The lease is not renewed automatically; see 'lease keep-alive'. -o value prints its ID.",
         "Example: trivet lease grant 60"
       })
-  int grant(
+  void grant(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -48,31 +48,25 @@ public final class LeaseCommand {
               defaultValue = "0",
               description = "The lease ID (default: random).")
           String id) {
-    try (TrivetClient client = connection.connect()) {
-      LeaseGrantResponse granted =
-          Blocking.on(client.leases().grantAsync(seconds, LeaseIds.parse(id)));
-      String text = LeaseIds.text(granted.getID());
-      output.show(
-          () -> granted,
-          () -> List.of(text),
-          () -> output.line("lease %s, TTL %d s".formatted(text, granted.getTTL())));
-      return 0;
-    }
+    LeaseGrantResponse granted =
+        Blocking.on(connection.client().leases().grantAsync(seconds, LeaseIds.parse(id)));
+    String text = LeaseIds.text(granted.getID());
+    output.show(
+        () -> granted,
+        () -> List.of(text),
+        () -> output.line("lease %s, TTL %d s".formatted(text, granted.getTTL())));
   }
 
   @Command(
       name = "revoke",
       description = "Revoke a lease and delete its keys.",
       footer = "Example: trivet lease revoke 694d7a2b9f1c3e05")
-  int revoke(
+  void revoke(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = ID, description = "The lease.") String id) {
-    try (TrivetClient client = connection.connect()) {
-      var _ = client.leases().revoke(LeaseIds.parse(id));
-      output.done("revoked lease " + id);
-      return 0;
-    }
+    var _ = connection.client().leases().revoke(LeaseIds.parse(id));
+    output.done("revoked lease " + id);
   }
 
   @Command(
@@ -82,7 +76,7 @@ public final class LeaseCommand {
         "Exits with 3 if the lease does not exist or expires.",
         "Example: trivet lease keep-alive 694d7a2b9f1c3e05"
       })
-  int keepAlive(
+  void keepAlive(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = ID, description = "The lease.") String id,
@@ -93,57 +87,49 @@ public final class LeaseCommand {
               description = "Stop after this many seconds; 0 means never.")
           long seconds)
       throws InterruptedException {
-    try (TrivetClient client = connection.connect()) {
-      LeaseTimeToLiveResponse found = timeToLive(client, id, false);
-      KeptLease lease = client.leases().keep(found.getID(), found.getGrantedTTL());
-      output.hint("keeping lease %s alive, TTL %d s".formatted(id, found.getGrantedTTL()));
-      TrivetException lost = Termination.of(lease.lost(), seconds);
-      if (lost != null) {
-        throw lost;
-      }
-      lease.abandon();
-      output.done("lease " + id + " is no longer being renewed");
-      return 0;
+    TrivetClient client = connection.client();
+    LeaseTimeToLiveResponse found = timeToLive(client, id, false);
+    KeptLease lease = client.leases().keep(found.getID(), found.getGrantedTTL());
+    output.hint("keeping lease %s alive, TTL %d s".formatted(id, found.getGrantedTTL()));
+    TrivetException lost = Termination.of(lease.lost(), seconds);
+    if (lost != null) {
+      throw lost;
     }
+    lease.abandon();
+    output.done("lease " + id + " is no longer being renewed");
   }
 
   @Command(
       name = "timetolive",
       description = "Print a lease's remaining time to live.",
       footer = "Example: trivet lease timetolive 694d7a2b9f1c3e05 --keys")
-  int timeToLive(
+  void timeToLive(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = ID, description = "The lease.") String id,
       @Option(names = "--keys", description = "Also print the attached keys.") boolean withKeys) {
-    try (TrivetClient client = connection.connect()) {
-      LeaseTimeToLiveResponse found = timeToLive(client, id, withKeys);
-      output.show(
-          () -> found,
-          () -> List.of(Long.toString(found.getTTL())),
-          () -> {
-            output.line(
-                "lease %s, granted %d s, %d s left"
-                    .formatted(id, found.getGrantedTTL(), found.getTTL()));
-            found.getKeysList().forEach(key -> output.line(Output.text(key)));
-          });
-      return 0;
-    }
+    LeaseTimeToLiveResponse found = timeToLive(connection.client(), id, withKeys);
+    output.show(
+        () -> found,
+        () -> List.of(Long.toString(found.getTTL())),
+        () -> {
+          output.line(
+              "lease %s, granted %d s, %d s left"
+                  .formatted(id, found.getGrantedTTL(), found.getTTL()));
+          found.getKeysList().forEach(key -> output.line(Output.text(key)));
+        });
   }
 
   @Command(
       name = "list",
       description = "List the IDs of all leases.",
       footer = "Example: trivet lease list")
-  int list(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      List<Long> ids = client.leases().list();
-      LeaseLeasesResponse.Builder message = LeaseLeasesResponse.newBuilder();
-      ids.forEach(id -> message.addLeases(LeaseStatus.newBuilder().setID(id)));
-      List<String> texts = ids.stream().map(LeaseIds::text).toList();
-      output.show(message::build, () -> texts, () -> texts.forEach(output::line));
-      return 0;
-    }
+  void list(@Mixin Connection connection, @Mixin Output output) {
+    List<Long> ids = connection.client().leases().list();
+    LeaseLeasesResponse.Builder message = LeaseLeasesResponse.newBuilder();
+    ids.forEach(id -> message.addLeases(LeaseStatus.newBuilder().setID(id)));
+    List<String> texts = ids.stream().map(LeaseIds::text).toList();
+    output.show(message::build, () -> texts, () -> texts.forEach(output::line));
   }
 
   private static LeaseTimeToLiveResponse timeToLive(

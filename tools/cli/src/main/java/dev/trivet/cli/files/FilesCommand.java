@@ -38,7 +38,7 @@ public final class FilesCommand {
       name = "cat",
       description = "Write files to standard output. The volume may be mounted.",
       footer = "Example: trivet volume files cat data:/config/app.yml")
-  int print(
+  void print(
       @Mixin Connection connection,
       @Mixin SourceOptions backups,
       @Parameters(
@@ -56,7 +56,6 @@ public final class FilesCommand {
             volumes.find(address, /* wantsContent= */ true).writeTo(new StandardOutput());
           }
         });
-    return 0;
   }
 
   @Command(
@@ -66,7 +65,7 @@ public final class FilesCommand {
         "-o value prints the number of removed entries.",
         "Example: trivet volume files rm -r data:/cache"
       })
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -109,7 +108,6 @@ public final class FilesCommand {
         () -> TransferSummary.newBuilder().setDeleted(removal.count),
         () -> List.of(Long.toString(removal.count)),
         () -> output.line("removed " + entries(removal.count)));
-    return 0;
   }
 
   static String entries(long count) {

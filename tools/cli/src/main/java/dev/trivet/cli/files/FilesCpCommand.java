@@ -1,9 +1,8 @@
 package dev.trivet.cli.files;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
@@ -31,7 +30,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -47,11 +45,9 @@ import picocli.CommandLine.Parameters;
       "Each file appears only when it is complete. -o value prints the number of entries.",
       "Example: trivet volume files cp -r ./site/. data:/www"
     })
-final class FilesCpCommand implements Callable<Integer> {
+final class FilesCpCommand extends ClientAction {
   private static final String STANDARD_STREAM = "-";
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(
@@ -83,7 +79,7 @@ final class FilesCpCommand implements Callable<Integer> {
   private record Source(TreeFile file, String path, Path target) {}
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     List<String> sources = arguments.subList(0, arguments.size() - 1);
     String target = arguments.getLast();
     if (arguments.contains("")) {
@@ -94,7 +90,8 @@ final class FilesCpCommand implements Callable<Integer> {
           "the source or the target must be in a volume: write it as VOLUME:PATH");
     }
     if (target.equals(STANDARD_STREAM)) {
-      return new FilesCommand().print(connection, backups, sources);
+      new FilesCommand().print(connection, backups, sources);
+      return;
     }
     if (!FileAddress.isRemote(target)) {
       ContainerFiles.requirePersistent(Path.of(target));
@@ -119,7 +116,6 @@ final class FilesCpCommand implements Callable<Integer> {
                     + " with "
                     + summary.getCopiedBytes()
                     + " bytes"));
-    return 0;
   }
 
   private void copyAll(

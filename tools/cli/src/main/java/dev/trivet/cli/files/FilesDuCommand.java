@@ -1,8 +1,7 @@
 package dev.trivet.cli.files;
 
 import com.google.common.base.CharMatcher;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
@@ -16,7 +15,6 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,11 +27,9 @@ import picocli.CommandLine.Parameters;
       "A directory counts all files below it, without their holes. -o value prints the total bytes.",
       "Example: trivet volume files du data:/var"
     })
-final class FilesDuCommand implements Callable<Integer> {
+final class FilesDuCommand extends ClientAction {
   private static final int MAX_LIMIT = 100_000;
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "The directory.")
@@ -54,7 +50,7 @@ final class FilesDuCommand implements Callable<Integer> {
               .thenComparing(DirectoryUsage::getPath));
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     if (limit < 1 || limit > MAX_LIMIT) {
       throw ErrorCode.INVALID_ARGUMENT.exception("--limit is 1 to " + MAX_LIMIT + ", got " + limit);
     }
@@ -75,7 +71,6 @@ final class FilesDuCommand implements Callable<Integer> {
       }
       table.print(output);
     }
-    return 0;
   }
 
   private void sum(FoundFile start) throws IOException {

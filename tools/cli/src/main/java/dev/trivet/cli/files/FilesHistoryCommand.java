@@ -2,9 +2,8 @@ package dev.trivet.cli.files;
 
 import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
@@ -25,7 +24,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "'trivet volume files cp' gets a version back from its address. -o value prints the addresses.",
       "Example: trivet volume files history data:/config/app.yml"
     })
-final class FilesHistoryCommand implements Callable<Integer> {
+final class FilesHistoryCommand extends ClientAction {
   /** These say that a snapshot or backup lacks the file, or has been deleted meanwhile. */
   private static final Set<ErrorCode> ABSENT =
       Set.of(
@@ -48,8 +46,6 @@ final class FilesHistoryCommand implements Callable<Integer> {
           ErrorCode.VOLUME_NOT_FOUND,
           ErrorCode.SNAPSHOT_NOT_FOUND);
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(paramLabel = "VOLUME:PATH", description = "The file.")
@@ -67,7 +63,7 @@ final class FilesHistoryCommand implements Callable<Integer> {
   private boolean isDirectory;
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     FileAddress address = FileAddress.parse(argument);
     if (address.volume().contains("@")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
@@ -96,7 +92,6 @@ final class FilesHistoryCommand implements Callable<Integer> {
               ? "check the names; 'trivet volume files ls -r' finds files by a pattern"
               : "check the names, or search the backups too with --repo");
     }
-    return 0;
   }
 
   private void searchCluster(OpenVolumes volumes, FileAddress address) throws IOException {

@@ -1,8 +1,7 @@
 package dev.trivet.cli.files;
 
 import com.google.common.base.CharMatcher;
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
@@ -18,7 +17,6 @@ import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
 import picocli.CommandLine.Command;
@@ -35,12 +33,10 @@ import picocli.CommandLine.Parameters;
       "-o value prints the paths.",
       "Example: trivet volume files ls data@before-upgrade:/config"
     })
-final class FilesLsCommand implements Callable<Integer> {
+final class FilesLsCommand extends ClientAction {
   private static final int PAGE_ROWS = 1000;
   private static final CharMatcher WILDCARDS = CharMatcher.anyOf("*?[{");
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final SourceOptions backups = new SourceOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "What to list.")
@@ -55,7 +51,7 @@ final class FilesLsCommand implements Callable<Integer> {
   private long rows;
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     FileAddress address = FileAddress.parse(argument);
     OpenVolumes.use(
         connection,
@@ -64,7 +60,6 @@ final class FilesLsCommand implements Callable<Integer> {
     if (!output.isJson() && !output.isValue()) {
       table.flush(output);
     }
-    return 0;
   }
 
   /** A name is a pattern only if no file has it. */

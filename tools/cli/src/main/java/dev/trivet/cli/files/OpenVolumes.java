@@ -47,7 +47,7 @@ final class OpenVolumes implements Closeable {
   private final Map<String, FileSession> sessions = new HashMap<>();
   private final Map<String, BackupFiles.Tree> savedVolumes = new HashMap<>();
   private final Closer closer = Closer.create();
-  private @Nullable TrivetClient client;
+
   private @Nullable Repository repository;
   private @Nullable BackupFiles backupFiles;
 
@@ -88,11 +88,7 @@ final class OpenVolumes implements Closeable {
   }
 
   TrivetClient client() {
-    if (client == null) {
-      client = connection.connect();
-      closer.register(client::close);
-    }
-    return client;
+    return connection.client();
   }
 
   /** Null if the command has none. */

@@ -1,13 +1,9 @@
 package dev.trivet.cli.kv;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.proto.etcd.CompactionResponse;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,9 +14,7 @@ import picocli.CommandLine.Parameters;
       "Exits with 3 if the revision is already compacted or does not exist yet.",
       "Example: trivet compact 5000"
     })
-public final class CompactCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class CompactCommand extends ClientAction {
 
   @Parameters(paramLabel = "REVISION", description = "The oldest revision that stays readable.")
   private long revision;
@@ -29,14 +23,11 @@ public final class CompactCommand implements Callable<Integer> {
   private boolean isPhysical;
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      CompactionResponse done = client.keys().compact(revision, isPhysical);
-      output.show(
-          () -> done,
-          () -> List.of(Long.toString(revision)),
-          () -> output.line("compacted up to revision " + revision));
-      return 0;
-    }
+  protected void run() {
+    CompactionResponse done = client().keys().compact(revision, isPhysical);
+    output.show(
+        () -> done,
+        () -> List.of(Long.toString(revision)),
+        () -> output.line("compacted up to revision " + revision));
   }
 }

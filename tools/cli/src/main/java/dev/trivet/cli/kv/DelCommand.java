@@ -1,17 +1,14 @@
 package dev.trivet.cli.kv;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.KeyOptions;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.DeleteRangeRequest;
 import dev.trivet.proto.etcd.DeleteRangeResponse;
 import dev.trivet.proto.etcd.KeyValue;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -22,9 +19,7 @@ import picocli.CommandLine.Parameters;
       "Exits with 3 if the key does not exist. -o value prints the number of deleted keys.",
       "Example: trivet del app/ --prefix"
     })
-public final class DelCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class DelCommand extends ClientAction {
 
   @Parameters(paramLabel = "KEY", index = "0", description = "The key.")
   private String key = "";
@@ -52,7 +47,7 @@ public final class DelCommand implements Callable<Integer> {
   private boolean isPreviousWanted;
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (isPrefix && key.isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the prefix is empty: this would delete every key");
@@ -64,21 +59,18 @@ public final class DelCommand implements Callable<Integer> {
               ? "--range needs RANGE_END"
               : "two keys would be the ends of a range; add --range for that, or delete one key at a time");
     }
-    try (TrivetClient client = connection.connect()) {
-      DeleteRangeResponse done =
-          client
-              .keys()
-              .delete(
-                  DeleteRangeRequest.newBuilder()
-                      .setKey(keys.first())
-                      .setRangeEnd(keys.end())
-                      .setPrevKv(isPreviousWanted)
-                      .build());
-      output.show(() -> done, () -> List.of(Long.toString(done.getDeleted())), () -> print(done));
-      if (done.getDeleted() == 0 && keys.isOneKey()) {
-        throw ErrorCode.KEY_NOT_FOUND.exception("no key '" + key + "'");
-      }
-      return 0;
+    DeleteRangeResponse done =
+        client()
+            .keys()
+            .delete(
+                DeleteRangeRequest.newBuilder()
+                    .setKey(keys.first())
+                    .setRangeEnd(keys.end())
+                    .setPrevKv(isPreviousWanted)
+                    .build());
+    output.show(() -> done, () -> List.of(Long.toString(done.getDeleted())), () -> print(done));
+    if (done.getDeleted() == 0 && keys.isOneKey()) {
+      throw ErrorCode.KEY_NOT_FOUND.exception("no key '" + key + "'");
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.trivet.cli.kv;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Query;
@@ -12,10 +12,8 @@ import dev.trivet.proto.etcd.RangeRequest.SortTarget;
 import dev.trivet.proto.etcd.RangeResponse;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,11 +24,8 @@ import picocli.CommandLine.Parameters;
       "Exits with 3 if the key does not exist. -o value prints only the values.",
       "Example: trivet get app/ --prefix --keys-only"
     })
-public final class GetCommand implements Callable<Integer> {
+public final class GetCommand extends ClientAction {
   private static final int PAGE = 1_000;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(paramLabel = "KEY", index = "0", description = "The key.")
   private String key = "";
@@ -92,34 +87,32 @@ public final class GetCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (limit != null && limit < 0) {
       throw ErrorCode.INVALID_ARGUMENT.exception("limit is " + limit + "; it must be at least 0");
     }
     KeyOptions keys = KeyOptions.of(key, rangeEnd, isPrefix, isFromKey);
-    try (TrivetClient client = connection.connect()) {
-      // Only the order of keys can be read in pages.
-      boolean isPaged = limit == null ? !output.isJson() && target == Target.KEY : limit == 0;
-      if (isPaged && !keys.isOneKey() && !isCountOnly) {
-        printAll(client.keys().list(query(keys), PAGE));
-        return 0;
-      }
-      RangeResponse found = client.keys().range(query(keys).limit(limit == null ? 0 : limit));
-      output.show(
-          () -> found,
-          () ->
-              isCountOnly
-                  ? List.of(Long.toString(found.getCount()))
-                  : found.getKvsList().stream().map(this::valueOf).toList(),
-          () -> print(found, keys.isOneKey()));
-      if (found.getMore() && !output.isJson()) {
-        output.hint("(more keys follow; see --limit)");
-      }
-      long count = isCountOnly ? found.getCount() : found.getKvsCount();
-      if (count == 0 && keys.isOneKey()) {
-        throw ErrorCode.KEY_NOT_FOUND.exception("no key '" + key + "'");
-      }
-      return 0;
+    TrivetClient client = client();
+    // Only the order of keys can be read in pages.
+    boolean isPaged = limit == null ? !output.isJson() && target == Target.KEY : limit == 0;
+    if (isPaged && !keys.isOneKey() && !isCountOnly) {
+      printAll(client.keys().list(query(keys), PAGE));
+      return;
+    }
+    RangeResponse found = client.keys().range(query(keys).limit(limit == null ? 0 : limit));
+    output.show(
+        () -> found,
+        () ->
+            isCountOnly
+                ? List.of(Long.toString(found.getCount()))
+                : found.getKvsList().stream().map(this::valueOf).toList(),
+        () -> print(found, keys.isOneKey()));
+    if (found.getMore() && !output.isJson()) {
+      output.hint("(more keys follow; see --limit)");
+    }
+    long count = isCountOnly ? found.getCount() : found.getKvsCount();
+    if (count == 0 && keys.isOneKey()) {
+      throw ErrorCode.KEY_NOT_FOUND.exception("no key '" + key + "'");
     }
   }
 

@@ -1,18 +1,15 @@
 package dev.trivet.cli.kv;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.LeaseIds;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.PutRequest;
 import dev.trivet.proto.etcd.PutResponse;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,9 +20,7 @@ import picocli.CommandLine.Parameters;
       "-o value prints the previous value with --prev-kv, and otherwise nothing.",
       "Example: trivet put greeting hello"
     })
-public final class PutCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class PutCommand extends ClientAction {
 
   @Parameters(paramLabel = "KEY", index = "0", description = "The key.")
   private String key = "";
@@ -51,30 +46,27 @@ public final class PutCommand implements Callable<Integer> {
   private boolean keepsLease;
 
   @Override
-  public Integer call() throws IOException {
-    try (TrivetClient client = connection.connect()) {
-      PutRequest request =
-          PutRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8(key))
-              .setValue(value())
-              .setLease(LeaseIds.parse(lease))
-              .setPrevKv(isPreviousWanted)
-              .setIgnoreValue(keepsValue)
-              .setIgnoreLease(keepsLease)
-              .build();
-      PutResponse done = client.keys().put(request);
-      String revision = Long.toString(done.getHeader().getRevision());
-      output.show(
-          () -> done,
-          () -> done.hasPrevKv() ? List.of(Output.text(done.getPrevKv().getValue())) : List.of(),
-          () -> {
-            output.line("revision " + revision);
-            if (done.hasPrevKv()) {
-              output.line("before\t" + Output.text(done.getPrevKv().getValue()));
-            }
-          });
-      return 0;
-    }
+  protected void run() throws IOException {
+    PutRequest request =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(value())
+            .setLease(LeaseIds.parse(lease))
+            .setPrevKv(isPreviousWanted)
+            .setIgnoreValue(keepsValue)
+            .setIgnoreLease(keepsLease)
+            .build();
+    PutResponse done = client().keys().put(request);
+    String revision = Long.toString(done.getHeader().getRevision());
+    output.show(
+        () -> done,
+        () -> done.hasPrevKv() ? List.of(Output.text(done.getPrevKv().getValue())) : List.of(),
+        () -> {
+          output.line("revision " + revision);
+          if (done.hasPrevKv()) {
+            output.line("before\t" + Output.text(done.getPrevKv().getValue()));
+          }
+        });
   }
 
   private static final int LARGEST_VALUE_BYTES = 1536 << 10;

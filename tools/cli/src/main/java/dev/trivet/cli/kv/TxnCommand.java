@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.KeyValue;
@@ -62,18 +61,16 @@ public final class TxnCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     TxnRequest request = request();
-    try (TrivetClient client = connection.connect()) {
-      TxnResponse done = client.keys().txn(request);
-      List<String> rows = rows(done);
-      output.show(
-          () -> done,
-          () -> rows,
-          () -> {
-            output.line(done.getSucceeded() ? "SUCCESS" : "FAILURE");
-            rows.forEach(output::line);
-          });
-      return done.getSucceeded() ? 0 : ErrorCode.PRECONDITION_FAILED.exitCode();
-    }
+    TxnResponse done = connection.client().keys().txn(request);
+    List<String> rows = rows(done);
+    output.show(
+        () -> done,
+        () -> rows,
+        () -> {
+          output.line(done.getSucceeded() ? "SUCCESS" : "FAILURE");
+          rows.forEach(output::line);
+        });
+    return done.getSucceeded() ? 0 : ErrorCode.PRECONDITION_FAILED.exitCode();
   }
 
   private TxnRequest request() throws IOException {

@@ -1,6 +1,6 @@
 package dev.trivet.cli.kv;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.KeyOptions;
 import dev.trivet.cli.options.Termination;
 import dev.trivet.cli.output.Output;
@@ -9,11 +9,9 @@ import dev.trivet.client.Watch;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.proto.etcd.WatchCreateRequest;
 import dev.trivet.proto.etcd.WatchResponse;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,9 +22,7 @@ import picocli.CommandLine.Parameters;
       "-o value prints only the new values, and an empty line for a deletion.",
       "Example: trivet watch app/ --prefix"
     })
-public final class WatchCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class WatchCommand extends ClientAction {
 
   @Parameters(paramLabel = "KEY", index = "0", description = "The key.")
   private String key = "";
@@ -61,7 +57,7 @@ public final class WatchCommand implements Callable<Integer> {
   private long count;
 
   @Override
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     CompletableFuture<Void> enough = new CompletableFuture<>();
     AtomicLong seen = new AtomicLong();
     try (TrivetClient client = connection.connect();
@@ -77,7 +73,6 @@ public final class WatchCommand implements Callable<Integer> {
                       }
                     }))) {
       Termination.ofEither(enough, watch.ended());
-      return 0;
     }
   }
 

@@ -34,7 +34,7 @@ public final class BlobCommand {
       name = "ls",
       description = "List the buckets, or the blobs in a bucket.",
       footer = "Example: trivet blob ls photos/2026/")
-  int list(
+  void list(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -45,16 +45,14 @@ public final class BlobCommand {
           String place,
       @Option(names = "--versions", description = "List old versions and delete markers too.")
           boolean withVersions) {
-    try (TrivetClient client = connection.connect()) {
-      if (withVersions) {
-        BlobAddress address = BlobAddress.parse(place);
-        client.blobs().forEachVersion(address.bucket(), address.key(), each -> print(output, each));
-      } else if (place.isEmpty()) {
-        BucketTable.print(client, output);
-      } else {
-        listBlobs(client, output, BlobAddress.parse(place));
-      }
-      return 0;
+    TrivetClient client = connection.client();
+    if (withVersions) {
+      BlobAddress address = BlobAddress.parse(place);
+      client.blobs().forEachVersion(address.bucket(), address.key(), each -> print(output, each));
+    } else if (place.isEmpty()) {
+      BucketTable.print(client, output);
+    } else {
+      listBlobs(client, output, BlobAddress.parse(place));
     }
   }
 
@@ -108,7 +106,7 @@ public final class BlobCommand {
         "If the command fails, discard its partial output.",
         "Example: trivet blob cat logs/today.txt"
       })
-  int print(
+  void print(
       @Mixin Connection connection,
       @Parameters(paramLabel = "BUCKET/KEY", description = "The blob.") String place,
       @Option(
@@ -118,32 +116,27 @@ public final class BlobCommand {
               description = "Print this version.")
           String versionId)
       throws IOException {
-    try (TrivetClient client = connection.connect()) {
-      BlobCpCommand.toStandardOutput(client, BlobAddress.parseWithKey(place).version(versionId));
-      return 0;
-    }
+    BlobCpCommand.toStandardOutput(
+        connection.client(), BlobAddress.parseWithKey(place).version(versionId));
   }
 
   @Command(name = "mb", description = "Create a bucket.", footer = "Example: trivet blob mb photos")
-  int makeBucket(
+  void makeBucket(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
               paramLabel = "BUCKET",
               description = "3 to 63 characters from a-z, 0-9, '.' and '-'.")
           String bucket) {
-    try (TrivetClient client = connection.connect()) {
-      client.blobs().createBucket(bucket);
-      output.done("created bucket " + bucket);
-      return 0;
-    }
+    connection.client().blobs().createBucket(bucket);
+    output.done("created bucket " + bucket);
   }
 
   @Command(
       name = "chown",
       description = "Assign a bucket to a user. Needs the root role.",
       footer = "Example: trivet blob chown photos alice")
-  int changeOwner(
+  void changeOwner(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "BUCKET", description = "The bucket.") String bucket,
@@ -151,10 +144,7 @@ public final class BlobCommand {
               paramLabel = "USER",
               description = "The new owner; '' opens the bucket to every user.")
           String owner) {
-    try (TrivetClient client = connection.connect()) {
-      client.blobs().setBucketOwner(bucket, owner);
-      output.done("updated bucket " + bucket);
-      return 0;
-    }
+    connection.client().blobs().setBucketOwner(bucket, owner);
+    output.done("updated bucket " + bucket);
   }
 }

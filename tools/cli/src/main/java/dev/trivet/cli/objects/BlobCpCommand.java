@@ -71,19 +71,18 @@ final class BlobCpCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     boolean isUpload = BlobAddress.isUpload(source, destination);
     long partBytes = partSize.bytes(output);
-    try (TrivetClient client = connection.connect()) {
-      if (isRecursive) {
-        TreeTransfer.Options options =
-            new TreeTransfer.Options(false, false, false, createsBucket, contentType, partBytes);
-        return TreeTransfer.run(client.blobs(), output, options, source, destination);
-      }
-      if (isUpload) {
-        upload(client, BlobAddress.parse(destination), partBytes);
-      } else {
-        download(client, BlobAddress.parseWithKey(source));
-      }
-      return 0;
+    TrivetClient client = connection.client();
+    if (isRecursive) {
+      TreeTransfer.Options options =
+          new TreeTransfer.Options(false, false, false, createsBucket, contentType, partBytes);
+      return TreeTransfer.run(client.blobs(), output, options, source, destination);
     }
+    if (isUpload) {
+      upload(client, BlobAddress.parse(destination), partBytes);
+    } else {
+      download(client, BlobAddress.parseWithKey(source));
+    }
+    return 0;
   }
 
   private void upload(TrivetClient client, BlobAddress place, long partBytes) throws IOException {

@@ -1,7 +1,6 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
@@ -13,9 +12,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -25,12 +22,9 @@ import picocli.CommandLine.Parameters;
       "Counts current versions; 'blob stat BUCKET' also shows old versions and open uploads.",
       "Example: trivet blob du photos/2026"
     })
-final class BlobDuCommand implements Callable<Integer> {
+final class BlobDuCommand extends ClientAction {
   /** More lines are printed in blocks, so that memory stays bounded. */
   private static final int MAX_HELD_LINES = 1_000;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(
       paramLabel = "BUCKET[/PREFIX]",
@@ -43,16 +37,15 @@ final class BlobDuCommand implements Callable<Integer> {
   private final BlobUsage.Builder total = BlobUsage.newBuilder().setName("total");
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      if (place.isEmpty()) {
-        for (BucketRecord bucket : client.blobs().buckets()) {
-          add(bucket.getName(), bucket.getObjectCount(), bucket.getSizeBytes());
-        }
-      } else {
-        BlobAddress directory = BlobAddress.parse(place).asDirectory();
-        client.blobs().forEach(directory.bucket(), directory.key(), blob -> add(directory, blob));
+  protected void run() {
+    TrivetClient client = client();
+    if (place.isEmpty()) {
+      for (BucketRecord bucket : client.blobs().buckets()) {
+        add(bucket.getName(), bucket.getObjectCount(), bucket.getSizeBytes());
       }
+    } else {
+      BlobAddress directory = BlobAddress.parse(place).asDirectory();
+      client.blobs().forEach(directory.bucket(), directory.key(), blob -> add(directory, blob));
     }
     List<BlobUsage.Builder> all = new ArrayList<>(lines.values());
     all.add(total);
@@ -60,7 +53,6 @@ final class BlobDuCommand implements Callable<Integer> {
     if (output.isValue()) {
       output.line(Long.toString(total.getSizeBytes()));
     }
-    return 0;
   }
 
   private void print(Collection<BlobUsage.Builder> finished) {

@@ -63,15 +63,14 @@ final class BlobRmCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception("--versions, --uploads and --dry-run need -r");
     }
     BlobAddress blob = BlobAddress.parseWithKey(place);
-    try (TrivetClient client = connection.connect()) {
-      if (versionId.isEmpty()) {
-        client.blobs().delete(blob.bucket(), blob.key());
-      } else {
-        removeVersion(client, blob, versionId);
-      }
-      output.done("deleted " + (versionId.isEmpty() ? "" : "version " + versionId + " of ") + blob);
-      return 0;
+    TrivetClient client = connection.client();
+    if (versionId.isEmpty()) {
+      client.blobs().delete(blob.bucket(), blob.key());
+    } else {
+      removeVersion(client, blob, versionId);
     }
+    output.done("deleted " + (versionId.isEmpty() ? "" : "version " + versionId + " of ") + blob);
+    return 0;
   }
 
   private static void removeVersion(TrivetClient client, BlobAddress blob, String versionId) {

@@ -1,14 +1,11 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.Manifest;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,9 +13,7 @@ import picocli.CommandLine.Parameters;
     name = "stat",
     description = "Show the details of a blob or a bucket.",
     footer = "Example: trivet blob stat photos/2026/photo.jpg")
-final class BlobStatCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BlobStatCommand extends ClientAction {
 
   @Parameters(paramLabel = "BUCKET[/KEY]", description = "The bucket or the blob.")
   private String place = "";
@@ -27,21 +22,19 @@ final class BlobStatCommand implements Callable<Integer> {
   private String versionId = "";
 
   @Override
-  public Integer call() {
+  protected void run() {
     BlobAddress address =
         versionId.isEmpty() ? BlobAddress.parse(place) : BlobAddress.parseWithKey(place);
-    try (TrivetClient client = connection.connect()) {
-      if (address.key().isEmpty()) {
-        new Details(output).showBucket(client, address.bucket());
-        return 0;
-      }
-      Manifest stored =
-          versionId.isEmpty()
-              ? client.blobs().head(address.bucket(), address.key())
-              : client.blobs().head(address.version(versionId));
-      Manifest blob = stored.toBuilder().setEtag(Manifests.etag(stored)).build();
-      output.show(() -> blob, () -> List.of(blob.getEtag()), () -> new Details(output).print(blob));
-      return 0;
+    TrivetClient client = client();
+    if (address.key().isEmpty()) {
+      new Details(output).showBucket(client, address.bucket());
+      return;
     }
+    Manifest stored =
+        versionId.isEmpty()
+            ? client.blobs().head(address.bucket(), address.key())
+            : client.blobs().head(address.version(versionId));
+    Manifest blob = stored.toBuilder().setEtag(Manifests.etag(stored)).build();
+    output.show(() -> blob, () -> List.of(blob.getEtag()), () -> new Details(output).print(blob));
   }
 }

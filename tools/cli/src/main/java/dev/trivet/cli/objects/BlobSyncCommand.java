@@ -2,7 +2,6 @@ package dev.trivet.cli.objects;
 
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -44,8 +43,6 @@ final class BlobSyncCommand implements Callable<Integer> {
     TreeTransfer.Options options =
         new TreeTransfer.Options(
             true, deletes, isDryRun, createsBucket, /* contentType= */ "", partSize.bytes(output));
-    try (TrivetClient client = connection.connect()) {
-      return TreeTransfer.run(client.blobs(), output, options, source, destination);
-    }
+    return TreeTransfer.run(connection.client().blobs(), output, options, source, destination);
   }
 }

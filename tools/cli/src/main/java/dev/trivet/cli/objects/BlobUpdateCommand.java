@@ -1,11 +1,8 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.Blobs;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,14 +12,11 @@ import picocli.CommandLine.Parameters;
     name = "update",
     description = "Change a bucket's quota, versioning or owner.",
     footer = "Example: trivet blob update photos --quota 100g --versioning enabled")
-public class BlobUpdateCommand implements Callable<Integer> {
+public class BlobUpdateCommand extends ClientAction {
   @Command(
       name = "update",
       footer = "Example: trivet bucket update photos --quota 100g --versioning enabled")
   static final class AsBucketUpdate extends BlobUpdateCommand {}
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(paramLabel = "BUCKET", description = "The bucket.")
   private String bucket = "";
@@ -30,15 +24,12 @@ public class BlobUpdateCommand implements Callable<Integer> {
   @Mixin private final BucketOptions options = new BucketOptions();
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (options.isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --quota, --versioning, --backup or --owner");
     }
     Consumer<Blobs> update = options.updateOf(BlobAddress.parseBucket(bucket), output);
-    try (TrivetClient client = connection.connect()) {
-      update.accept(client.blobs());
-      output.done("updated bucket " + bucket);
-      return 0;
-    }
+    update.accept(client().blobs());
+    output.done("updated bucket " + bucket);
   }
 }

@@ -27,7 +27,7 @@ public final class BucketCommand {
       name = "create",
       description = "Create a bucket.",
       footer = "Example: trivet bucket create photos --versioning enabled")
-  int create(
+  void create(
       @Mixin Connection connection,
       @Mixin Output output,
       @Mixin BucketOptions options,
@@ -37,18 +37,16 @@ public final class BucketCommand {
           String name) {
     String bucket = BlobAddress.parseBucket(name);
     Consumer<Blobs> update = options.updateOf(bucket, output);
-    try (TrivetClient client = connection.connect()) {
-      client.blobs().createBucket(bucket);
-      try {
-        update.accept(client.blobs());
-      } catch (TrivetException e) {
-        throw new CommandFailure(
-            e,
-            "the bucket was created without these settings; use 'trivet bucket update' or 'trivet bucket rm'");
-      }
-      output.done("created bucket " + bucket);
-      return 0;
+    TrivetClient client = connection.client();
+    client.blobs().createBucket(bucket);
+    try {
+      update.accept(client.blobs());
+    } catch (TrivetException e) {
+      throw new CommandFailure(
+          e,
+          "the bucket was created without these settings; use 'trivet bucket update' or 'trivet bucket rm'");
     }
+    output.done("created bucket " + bucket);
   }
 
   @Command(
@@ -58,25 +56,19 @@ public final class BucketCommand {
         "SIZE counts old versions and unfinished uploads, as the quota does.",
         "Example: trivet bucket ls"
       })
-  int list(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      BucketTable.print(client, output);
-      return 0;
-    }
+  void list(@Mixin Connection connection, @Mixin Output output) {
+    BucketTable.print(connection.client(), output);
   }
 
   @Command(
       name = "inspect",
       description = "Show a bucket's usage and settings, and who has access.",
       footer = "Example: trivet bucket inspect photos")
-  int inspect(
+  void inspect(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "BUCKET", description = "The bucket.") String name) {
     String bucket = BlobAddress.parseBucket(name);
-    try (TrivetClient client = connection.connect()) {
-      new Details(output).showBucket(client, bucket);
-      return 0;
-    }
+    new Details(output).showBucket(connection.client(), bucket);
   }
 }

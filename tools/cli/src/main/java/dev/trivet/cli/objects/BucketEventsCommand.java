@@ -26,7 +26,7 @@ final class BucketEventsCommand {
       name = "add",
       description = "Add a rule. Needs the bucket's owner or root.",
       footer = "Example: trivet bucket events add photos thumbnails --event created --suffix .jpg")
-  int add(
+  void add(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(index = "0", paramLabel = "BUCKET", description = "The bucket.") String name,
@@ -65,14 +65,12 @@ final class BucketEventsCommand {
     EventRule.Builder rule =
         EventRule.newBuilder().setId(id).setWebhook(webhook).setPrefix(prefix).setSuffix(suffix);
     events.forEach(event -> rule.addEvents(s3Name(event)));
-    try (TrivetClient client = connection.connect()) {
-      List<EventRule> rules = new ArrayList<>(client.webhooks().eventRules(bucket).getRulesList());
-      rules.add(rule.build());
-      show(output, client.webhooks().setEventRules(bucket, rules));
-      if ((prefix + suffix).contains("*")) {
-        output.hint("A * in a prefix or suffix is no wildcard: it matches only that character.");
-      }
-      return 0;
+    TrivetClient client = connection.client();
+    List<EventRule> rules = new ArrayList<>(client.webhooks().eventRules(bucket).getRulesList());
+    rules.add(rule.build());
+    show(output, client.webhooks().setEventRules(bucket, rules));
+    if ((prefix + suffix).contains("*")) {
+      output.hint("A * in a prefix or suffix is no wildcard: it matches only that character.");
     }
   }
 
@@ -80,22 +78,19 @@ final class BucketEventsCommand {
       name = "ls",
       description = "List a bucket's event rules.",
       footer = "Example: trivet bucket events ls photos")
-  int list(
+  void list(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(index = "0", paramLabel = "BUCKET", description = "The bucket.") String name) {
     String bucket = BlobAddress.parseBucket(name);
-    try (TrivetClient client = connection.connect()) {
-      show(output, client.webhooks().eventRules(bucket));
-      return 0;
-    }
+    show(output, connection.client().webhooks().eventRules(bucket));
   }
 
   @Command(
       name = "rm",
       description = "Remove a rule. Events that are queued already are still delivered.",
       footer = "Example: trivet bucket events rm photos thumbnails")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(index = "0", paramLabel = "BUCKET", description = "The bucket.") String name,
@@ -106,19 +101,17 @@ final class BucketEventsCommand {
           String which) {
     String bucket = BlobAddress.parseBucket(name);
     String wanted = which.strip();
-    try (TrivetClient client = connection.connect()) {
-      List<EventRule> rules = new ArrayList<>(client.webhooks().eventRules(bucket).getRulesList());
-      if (!rules.removeIf(rule -> rule.getId().equals(wanted))
-          && !rules.removeIf(rule -> rule.getWebhook().equals(wanted))) {
-        throw new CommandFailure(
-            ErrorCode.WEBHOOK_NOT_FOUND.exception(
-                "bucket " + bucket + " has no rule with this id or webhook"),
-            "list its rules with 'trivet bucket events ls " + bucket + "'");
-      }
-      var _ = client.webhooks().setEventRules(bucket, rules);
-      output.done("removed " + wanted + " from the event rules of bucket " + bucket);
-      return 0;
+    TrivetClient client = connection.client();
+    List<EventRule> rules = new ArrayList<>(client.webhooks().eventRules(bucket).getRulesList());
+    if (!rules.removeIf(rule -> rule.getId().equals(wanted))
+        && !rules.removeIf(rule -> rule.getWebhook().equals(wanted))) {
+      throw new CommandFailure(
+          ErrorCode.WEBHOOK_NOT_FOUND.exception(
+              "bucket " + bucket + " has no rule with this id or webhook"),
+          "list its rules with 'trivet bucket events ls " + bucket + "'");
     }
+    var _ = client.webhooks().setEventRules(bucket, rules);
+    output.done("removed " + wanted + " from the event rules of bucket " + bucket);
   }
 
   private static String s3Name(String event) {

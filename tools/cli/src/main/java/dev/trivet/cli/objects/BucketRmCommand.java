@@ -1,14 +1,11 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.cli.TransferSummary;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -16,12 +13,9 @@ import picocli.CommandLine.Parameters;
     name = "rm",
     description = "Remove a bucket, which must be empty unless --force is given.",
     footer = "Example: trivet bucket rm photos")
-public class BucketRmCommand implements Callable<Integer> {
+public class BucketRmCommand extends ClientAction {
   @Command(name = "rb", footer = "Example: trivet blob rb photos")
   public static final class AsBlobRb extends BucketRmCommand {}
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(paramLabel = "BUCKET", description = "The bucket.")
   private String name = "";
@@ -33,26 +27,24 @@ public class BucketRmCommand implements Callable<Integer> {
   private boolean isForced;
 
   @Override
-  public Integer call() {
+  protected void run() {
     String bucket = BlobAddress.parseBucket(name);
-    try (TrivetClient client = connection.connect()) {
-      if (isForced) {
-        PrefixRemoval removal =
-            new PrefixRemoval(client.blobs(), output, new BlobAddress(bucket, ""), false);
-        removal.destroyVersions();
-        removal.abortUploads();
-        TransferSummary done = removal.summary();
-        if (done.getFailed() > 0) {
-          throw new CommandFailure(
-              ErrorCode.BUCKET_NOT_EMPTY.exception(
-                  "bucket %s was not removed: %d deleted, %d failed"
-                      .formatted(bucket, done.getDeleted(), done.getFailed())),
-              "lift the legal holds or wait for the retention of the versions above, then repeat the command");
-        }
+    TrivetClient client = client();
+    if (isForced) {
+      PrefixRemoval removal =
+          new PrefixRemoval(client.blobs(), output, new BlobAddress(bucket, ""), false);
+      removal.destroyVersions();
+      removal.abortUploads();
+      TransferSummary done = removal.summary();
+      if (done.getFailed() > 0) {
+        throw new CommandFailure(
+            ErrorCode.BUCKET_NOT_EMPTY.exception(
+                "bucket %s was not removed: %d deleted, %d failed"
+                    .formatted(bucket, done.getDeleted(), done.getFailed())),
+            "lift the legal holds or wait for the retention of the versions above, then repeat the command");
       }
-      client.blobs().deleteBucket(bucket);
-      output.done("removed bucket " + bucket);
-      return 0;
     }
+    client.blobs().deleteBucket(bucket);
+    output.done("removed bucket " + bucket);
   }
 }

@@ -47,6 +47,23 @@ public final class Connection {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
+  private @Nullable TrivetClient own;
+
+  /** The command's client, which is closed when the command ends. Throws as {@link #connect()}. */
+  public synchronized TrivetClient client() {
+    if (own == null) {
+      own = connect();
+    }
+    return own;
+  }
+
+  /** Closes the command's client, if it has one. */
+  public synchronized void disconnect() {
+    try (TrivetClient _ = own) {
+      own = null;
+    }
+  }
+
   /** Whether a flag, a variable or the settings file names the endpoints. */
   public boolean hasEndpoints() {
     CommandLine line = command.commandLine();
@@ -61,7 +78,7 @@ public final class Connection {
   }
 
   /**
-   * Connects with these options.
+   * Connects with these options. The caller closes the client.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT for options that do not go together,
    *     or a bad file

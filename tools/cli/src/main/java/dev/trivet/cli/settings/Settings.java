@@ -75,10 +75,11 @@ public final class Settings implements IDefaultValueProvider {
     Settings settings = new Settings(environment, file);
     settings.requireKnown();
     commandLine.setDefaultValueProvider(settings);
+    CommandLine.IExecutionStrategy strategy = commandLine.getExecutionStrategy();
     commandLine.setExecutionStrategy(
         parsed -> {
           raiseFlags(parsed);
-          return new CommandLine.RunLast().execute(parsed);
+          return strategy.execute(parsed);
         });
     return settings;
   }

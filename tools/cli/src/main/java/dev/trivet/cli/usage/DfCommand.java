@@ -1,7 +1,6 @@
 package dev.trivet.cli.usage;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
@@ -13,9 +12,7 @@ import dev.trivet.proto.cli.SpaceReport.Row;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code trivet df}. */
@@ -28,25 +25,19 @@ import picocli.CommandLine.Option;
       "Both follow a change after a minute or more. -o value prints the available bytes.",
       "Example: trivet df"
     })
-public final class DfCommand implements Callable<Integer> {
+public final class DfCommand extends ClientAction {
   private static final int SCREEN_ROWS = 18;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Option(names = "--all", description = "List every row, also beyond one screen.")
   private boolean listsAll;
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      SpaceReport report = measure(client);
-      output.show(
-          () -> report,
-          () -> List.of(Long.toString(report.getAvailableBytes())),
-          () -> print(report));
-      return 0;
-    }
+  protected void run() {
+    SpaceReport report = measure(client());
+    output.show(
+        () -> report,
+        () -> List.of(Long.toString(report.getAvailableBytes())),
+        () -> print(report));
   }
 
   private SpaceReport measure(TrivetClient client) {

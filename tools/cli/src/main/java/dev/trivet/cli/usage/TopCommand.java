@@ -1,7 +1,6 @@
 package dev.trivet.cli.usage;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
@@ -10,9 +9,7 @@ import dev.trivet.proto.cli.ActivityReport.Row;
 import java.io.Console;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code trivet top}. */
@@ -23,7 +20,7 @@ import picocli.CommandLine.Option;
       "Rates are the means of the last 15 seconds. -o value prints the names.",
       "Example: trivet top"
     })
-public final class TopCommand implements Callable<Integer> {
+public final class TopCommand extends ClientAction {
   private static final Duration WINDOW = Duration.ofSeconds(15);
 
   /** The nodes take a sample this often. */
@@ -32,34 +29,30 @@ public final class TopCommand implements Callable<Integer> {
   private static final int SCREEN_ROWS = 20;
   private static final String CLEAR_SCREEN = "\033[H\033[2J";
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
-
   @Option(names = "--once", description = "Print one table, also on a terminal.")
   private boolean isOnce;
 
   @Override
   @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again if there is no terminal.
-  public Integer call() throws InterruptedException {
+  protected void run() throws InterruptedException {
     Console console = System.console();
     boolean isOnTerminal = console != null && console.isTerminal();
     boolean refreshes = isOnTerminal && !isOnce && !output.isJson() && !output.isValue();
-    try (TrivetClient client = connection.connect()) {
-      while (true) {
-        long nowMillis = client.cluster().status().getClockMillis();
-        ActivityReport report =
-            ActivityRows.of(
-                client.cluster().historyAfter(nowMillis - WINDOW.toMillis()),
-                client.volumes().list());
-        output.show(
-            () -> report,
-            () -> report.getRowsList().stream().map(Row::getName).toList(),
-            () -> print(report, refreshes ? CLEAR_SCREEN : ""));
-        if (!refreshes) {
-          return 0;
-        }
-        Thread.sleep(REFRESH);
+    TrivetClient client = client();
+    while (true) {
+      long nowMillis = client.cluster().status().getClockMillis();
+      ActivityReport report =
+          ActivityRows.of(
+              client.cluster().historyAfter(nowMillis - WINDOW.toMillis()),
+              client.volumes().list());
+      output.show(
+          () -> report,
+          () -> report.getRowsList().stream().map(Row::getName).toList(),
+          () -> print(report, refreshes ? CLEAR_SCREEN : ""));
+      if (!refreshes) {
+        return;
       }
+      Thread.sleep(REFRESH);
     }
   }
 

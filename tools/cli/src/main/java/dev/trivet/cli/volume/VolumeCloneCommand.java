@@ -1,12 +1,9 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.Quantities;
-import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.api.CreateVolumeRequest;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,9 +15,7 @@ import picocli.CommandLine.Parameters;
         "Create a writable copy of a volume or a snapshot. It can be mounted at once, and shares"
             + " the source's data on disk.",
     footer = "Example: trivet volume clone db@before-upgrade db-staging")
-final class VolumeCloneCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class VolumeCloneCommand extends ClientAction {
   @Mixin private final OwnerOption owner = new OwnerOption();
 
   @Parameters(
@@ -42,7 +37,7 @@ final class VolumeCloneCommand implements Callable<Integer> {
   private boolean ifAbsent;
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (source.isBlank()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the source of a clone is empty");
     }
@@ -53,9 +48,6 @@ final class VolumeCloneCommand implements Callable<Integer> {
             .setQuotaBytes(Quantities.size("--quota", quota, output::hint))
             .setIfAbsent(ifAbsent)
             .build();
-    try (TrivetClient client = connection.connect()) {
-      VolumeOutput.print(owner.create(client, request), output);
-      return 0;
-    }
+    VolumeOutput.print(owner.create(client(), request), output);
   }
 }

@@ -1,16 +1,12 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.CloseJournalResponse;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -19,9 +15,7 @@ import picocli.CommandLine.Parameters;
     description =
         "Unblock a volume whose journal cannot be replayed completely. Needs the root role.",
     footer = "Example: trivet volume close-journal db --accept-loss")
-final class VolumeCloseJournalCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class VolumeCloseJournalCommand extends ClientAction {
 
   @Parameters(paramLabel = "NAME", description = "The volume.")
   private String name = "";
@@ -34,9 +28,9 @@ final class VolumeCloseJournalCommand implements Callable<Integer> {
   private boolean acceptLoss;
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      CloseJournalResponse response = client.cluster().closeJournal(name, acceptLoss);
+  protected void run() {
+    try {
+      CloseJournalResponse response = client().cluster().closeJournal(name, acceptLoss);
       output.show(
           () -> response,
           () -> response.getClosed() ? List.of(name) : List.of(),
@@ -45,7 +39,6 @@ final class VolumeCloseJournalCommand implements Callable<Integer> {
                   response.getClosed()
                       ? "closed the journal of volume " + name + "; its last fsyncs may be lost"
                       : "volume " + name + " has no blocked journal; nothing was changed"));
-      return 0;
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.PRECONDITION_FAILED
           ? new CommandFailure(

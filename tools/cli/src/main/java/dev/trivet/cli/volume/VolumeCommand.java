@@ -47,7 +47,7 @@ public final class VolumeCommand {
       name = "create",
       description = "Create an empty volume.",
       footer = "Example: trivet volume create data --quota 10g")
-  int create(
+  void create(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
@@ -89,75 +89,60 @@ public final class VolumeCommand {
     Sharing mode = SharingModes.parse(sharing);
     Durability rule =
         durability == null ? Durability.DURABILITY_UNSPECIFIED : Durabilities.parse(durability);
-    try (TrivetClient client = connection.connect()) {
-      CreateVolumeRequest.Builder request =
-          CreateVolumeRequest.newBuilder()
-              .setName(name)
-              .setQuotaBytes(quotaBytes)
-              .setDurability(rule)
-              .setShared(SharingModes.isShared(isShared, mode))
-              .setSharing(mode)
-              .setSkipsBackups(Boolean.FALSE.equals(isBackedUp))
-              .setIfAbsent(ifAbsent);
-      if (root != null) {
-        request.setRoot(root);
-      }
-      VolumeOutput.print(owner.create(client, request.build()), output);
-      return 0;
+    CreateVolumeRequest.Builder request =
+        CreateVolumeRequest.newBuilder()
+            .setName(name)
+            .setQuotaBytes(quotaBytes)
+            .setDurability(rule)
+            .setShared(SharingModes.isShared(isShared, mode))
+            .setSharing(mode)
+            .setSkipsBackups(Boolean.FALSE.equals(isBackedUp))
+            .setIfAbsent(ifAbsent);
+    if (root != null) {
+      request.setRoot(root);
     }
+    VolumeOutput.print(owner.create(connection.client(), request.build()), output);
   }
 
   @Command(
       name = "ls",
       description = "List the volumes.",
       footer = "Example: trivet volume ls --trash")
-  int list(
+  void list(
       @Mixin Connection connection,
       @Mixin Output output,
       @Option(names = "--trash", description = "List the removed volumes that can be restored.")
           boolean isTrash) {
-    try (TrivetClient client = connection.connect()) {
-      var volumes = isTrash ? client.volumes().trash() : client.volumes().list();
-      if (output.isJson()) {
-        output.message(ListVolumesResponse.newBuilder().addAllVolumes(volumes).build());
-        return 0;
-      }
-      if (output.isValue()) {
-        volumes.forEach(volume -> output.line(volume.getName()));
-        return 0;
-      }
-      if (isTrash) {
-        VolumeOutput.printTrash(volumes, output);
-        return 0;
-      }
-      VolumeOutput.printTable(volumes, output);
-      return 0;
-    }
+    TrivetClient client = connection.client();
+    var volumes = isTrash ? client.volumes().trash() : client.volumes().list();
+    output.show(
+        () -> ListVolumesResponse.newBuilder().addAllVolumes(volumes),
+        () -> volumes.stream().map(VolumeRecord::getName).toList(),
+        isTrash
+            ? () -> VolumeOutput.printTrash(volumes, output)
+            : () -> VolumeOutput.printTable(volumes, output));
   }
 
   @Command(
       name = "inspect",
       description = "Show a volume's size, quota and disk use, and where it is mounted.",
       footer = "Example: trivet volume inspect data")
-  int inspect(
+  void inspect(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name) {
-    try (TrivetClient client = connection.connect()) {
-      VolumeRecord volume = client.volumes().get(name);
-      output.show(
-          () -> volume,
-          () -> List.of(Long.toString(volume.getUsedBytes())),
-          () -> VolumeOutput.printDetails(volume, output));
-      return 0;
-    }
+    VolumeRecord volume = connection.client().volumes().get(name);
+    output.show(
+        () -> volume,
+        () -> List.of(Long.toString(volume.getUsedBytes())),
+        () -> VolumeOutput.printDetails(volume, output));
   }
 
   @Command(
       name = "update",
       description = "Change the options of a volume, also while it is mounted.",
       footer = "Example: trivet volume update data --quota 20g")
-  int update(
+  void update(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
@@ -229,14 +214,12 @@ public final class VolumeCommand {
     if (owner != null) {
       change.setOwner(owner);
     }
-    try (TrivetClient client = connection.connect()) {
-      var _ = client.cluster().requireSupported();
-      VolumeRecord volume = client.volumes().update(change.build());
-      VolumeOutput.print(volume, output);
-      if (sharing != null && !volume.getShared()) {
-        output.hint("The volume is not shared, so its mode has no effect until you add --shared.");
-      }
-      return 0;
+    TrivetClient client = connection.client();
+    var _ = client.cluster().requireSupported();
+    VolumeRecord volume = client.volumes().update(change.build());
+    VolumeOutput.print(volume, output);
+    if (sharing != null && !volume.getShared()) {
+      output.hint("The volume is not shared, so its mode has no effect until you add --shared.");
     }
   }
 
@@ -245,7 +228,7 @@ public final class VolumeCommand {
       description =
           "Remove a volume and its snapshots. It stays in the trash, by default for 24 hours.",
       footer = "Example: trivet volume rm data")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The volume; it must not be mounted.")
@@ -255,24 +238,22 @@ public final class VolumeCommand {
               description =
                   "Destroy it at once. If no volume has this name, destroy the one in the trash that does.")
           boolean purge) {
-    try (TrivetClient client = connection.connect()) {
-      if (purge && isOnlyInTrash(client, name)) {
-        VolumeOutput.printPurged(client.volumes().purge(onlyOneNamed(client, name)), output);
-        return 0;
-      }
-      DeleteVolumeResponse removed = client.volumes().delete(name, purge);
-      output.done("deleted volume " + name);
-      if (removed.hasTrashed() && !output.isJson() && !output.isValue()) {
-        output.hint(
-            "It stays in the trash until %s; 'trivet volume undelete %s' restores it."
-                .formatted(
-                    Instant.ofEpochSecond(removed.getTrashed().getPurgeMillis() / 1000), name));
-        output.hint(
-            "The trash holds "
-                + VolumeOutput.describe(removed.getTrash())
-                + "; 'trivet volume purge --all' frees the space.");
-      }
-      return 0;
+    TrivetClient client = connection.client();
+    if (purge && isOnlyInTrash(client, name)) {
+      VolumeOutput.printPurged(client.volumes().purge(onlyOneNamed(client, name)), output);
+      return;
+    }
+    DeleteVolumeResponse removed = client.volumes().delete(name, purge);
+    output.done("deleted volume " + name);
+    if (removed.hasTrashed() && !output.isJson() && !output.isValue()) {
+      output.hint(
+          "It stays in the trash until %s; 'trivet volume undelete %s' restores it."
+              .formatted(
+                  Instant.ofEpochSecond(removed.getTrashed().getPurgeMillis() / 1000), name));
+      output.hint(
+          "The trash holds "
+              + VolumeOutput.describe(removed.getTrash())
+              + "; 'trivet volume purge --all' frees the space.");
     }
   }
 
@@ -303,7 +284,7 @@ public final class VolumeCommand {
       name = "undelete",
       description = "Restore a volume from the trash.",
       footer = "Example: trivet volume undelete data --as data-old")
-  int undelete(
+  void undelete(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The volume.") String name,
@@ -320,22 +301,20 @@ public final class VolumeCommand {
               description =
                   "Which volume of this name, see 'volume ls --trash' (default: the one removed last).")
           long id) {
-    try (TrivetClient client = connection.connect()) {
-      VolumeOutput.print(
-          client
-              .volumes()
-              .undelete(
-                  UndeleteVolume.newBuilder().setName(name).setNewName(newName).setId(id).build()),
-          output);
-      return 0;
-    }
+    VolumeOutput.print(
+        connection
+            .client()
+            .volumes()
+            .undelete(
+                UndeleteVolume.newBuilder().setName(name).setNewName(newName).setId(id).build()),
+        output);
   }
 
   @Command(
       name = "purge",
       description = "Destroy volumes in the trash. Other volumes are never touched.",
       footer = "Example: trivet volume purge --all")
-  int purge(
+  void purge(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -359,13 +338,11 @@ public final class VolumeCommand {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "give NAME, NAME with --id or --all, or only --all");
     }
-    try (TrivetClient client = connection.connect()) {
-      PurgeTrash request =
-          all || id != 0
-              ? PurgeTrash.newBuilder().setName(name).setId(id).setAll(name.isEmpty()).build()
-              : onlyOneNamed(client, name);
-      VolumeOutput.printPurged(client.volumes().purge(request), output);
-      return 0;
-    }
+    TrivetClient client = connection.client();
+    PurgeTrash request =
+        all || id != 0
+            ? PurgeTrash.newBuilder().setName(name).setId(id).setAll(name.isEmpty()).build()
+            : onlyOneNamed(client, name);
+    VolumeOutput.printPurged(client.volumes().purge(request), output);
   }
 }

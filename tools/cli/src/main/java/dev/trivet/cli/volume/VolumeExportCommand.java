@@ -3,7 +3,7 @@ package dev.trivet.cli.volume;
 import dev.trivet.archive.Compression;
 import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.objects.AtomicDownload;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.StandardOutput;
@@ -18,9 +18,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,11 +30,8 @@ import picocli.CommandLine.Parameters;
       "extended attributes and ACLs. -o value prints the number of entries.",
       "Example: trivet volume export data data.tar"
     })
-final class VolumeExportCommand implements Callable<Integer> {
+final class VolumeExportCommand extends ClientAction {
   private static final int BUFFER_BYTES = 256 << 10;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(index = "0", paramLabel = "VOLUME[@SNAPSHOT]", description = "What to export.")
   private String source = "";
@@ -52,13 +47,14 @@ final class VolumeExportCommand implements Callable<Integer> {
   private boolean mayOverwrite;
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     Compression compression = Compression.ofName(file);
     if (!file.equals("-")) {
       ContainerFiles.requirePersistent(Path.of(file));
       requirePlaceForFile(Path.of(file));
     }
-    try (TrivetClient client = connection.connect()) {
+    try {
+      TrivetClient client = client();
       if (file.equals("-")) {
         var _ = export(client, new StandardOutput());
       } else {
@@ -67,7 +63,6 @@ final class VolumeExportCommand implements Callable<Integer> {
             AtomicDownload.intoPrivate(Path.of(file), out -> export(client, compression, out)),
             output);
       }
-      return 0;
     } catch (IOException e) {
       throw FileErrors.naming(file.equals("-") ? "standard output" : file, e);
     }

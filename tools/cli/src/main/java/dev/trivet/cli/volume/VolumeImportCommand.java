@@ -1,9 +1,8 @@
 package dev.trivet.cli.volume;
 
 import dev.trivet.archive.VolumeArchives;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -13,9 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -28,9 +25,7 @@ import picocli.CommandLine.Parameters;
       "-o value prints the number of entries.",
       "Example: trivet volume import data data.tar"
     })
-final class VolumeImportCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class VolumeImportCommand extends ClientAction {
 
   @Parameters(index = "0", paramLabel = "VOLUME", description = "The volume to fill.")
   private String volume = "";
@@ -52,7 +47,7 @@ final class VolumeImportCommand implements Callable<Integer> {
   private String owner = "";
 
   @Override
-  public Integer call() throws IOException {
+  protected void run() throws IOException {
     if (!file.equals("-") && Files.isDirectory(Path.of(file))) {
       throw new CommandFailure(
           ErrorCode.LOCAL_IO.exception(file + " is a directory, not an archive"),
@@ -78,7 +73,6 @@ final class VolumeImportCommand implements Callable<Integer> {
                 .update(UpdateVolume.newBuilder().setName(volume).setOwner(owner).build());
       }
       VolumeExportCommand.print("imported", totals, output);
-      return 0;
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.VOLUME_EXISTS
           ? new CommandFailure(e, "choose another name, or remove the volume first")

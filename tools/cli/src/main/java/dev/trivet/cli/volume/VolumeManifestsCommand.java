@@ -1,7 +1,6 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Volumes;
 import dev.trivet.driver.csi.controller.ClaimManifests;
@@ -9,10 +8,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,9 +20,7 @@ import picocli.CommandLine.Parameters;
       "The output is always JSON, for 'kubectl create -f -'.",
       "Example: trivet volume manifests --no-claims"
     })
-final class VolumeManifestsCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class VolumeManifestsCommand extends ClientAction {
 
   @Parameters(paramLabel = "NAME", description = "The volumes (default: all that have a claim).")
   private @Nullable List<String> names;
@@ -36,15 +31,13 @@ final class VolumeManifestsCommand implements Callable<Integer> {
   private boolean omitsClaims;
 
   @Override
-  public Integer call() {
-    try (TrivetClient client = connection.connect()) {
-      List<VolumeRecord> volumes =
-          names == null
-              ? claimed(client.volumes())
-              : names.stream().distinct().map(client.volumes()::get).toList();
-      output.line(ClaimManifests.json(volumes, !omitsClaims));
-      return 0;
-    }
+  protected void run() {
+    TrivetClient client = client();
+    List<VolumeRecord> volumes =
+        names == null
+            ? claimed(client.volumes())
+            : names.stream().distinct().map(client.volumes()::get).toList();
+    output.line(ClaimManifests.json(volumes, !omitsClaims));
   }
 
   private List<VolumeRecord> claimed(Volumes volumes) {

@@ -1,7 +1,6 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.client.Durations;
 import dev.trivet.driver.docker.VolumePlugin;
 import dev.trivet.driver.docker.agent.ServerWatch;
@@ -11,7 +10,6 @@ import dev.trivet.errors.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,9 +25,7 @@ import picocli.CommandLine.Option;
       "from=VOLUME[@NAME] makes a new volume a clone; snapshots=hourly=24,daily=7 sets a schedule.",
       "Example: trivet volume-plugin --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379"
     })
-public final class VolumePluginCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class VolumePluginCommand extends ClientAction {
   @Mixin private final MetricsOption metrics = new MetricsOption();
 
   @Option(
@@ -81,11 +77,11 @@ public final class VolumePluginCommand implements Callable<Integer> {
   private boolean isForAgent;
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  protected void run() throws IOException, InterruptedException {
     if (isKeeper) {
       DriverPaths paths = new DriverPaths(socket, mounts);
       Keeper.run(paths, () -> output.place("keeping mounts at ", paths.keeperSocket()));
-      return 0;
+      return;
     }
     CountDownLatch closed = new CountDownLatch(1);
     // A driver that is being replaced still has the metrics port.
@@ -98,9 +94,8 @@ public final class VolumePluginCommand implements Callable<Integer> {
           .addShutdownHook(new Thread(() -> stop(serving, closed), "volume-plugin-stop"));
       output.place("serving volumes at ", socket);
       plugin.awaitReplaced();
-      return 0;
     } catch (InterruptedException _) {
-      return 0; // A requested stop. The plugin is closed by now.
+      return; // A requested stop. The plugin is closed by now.
     } finally {
       closed.countDown();
     }

@@ -1,16 +1,13 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,9 +17,7 @@ import picocli.CommandLine.Parameters;
         "Return a volume to one of its snapshots. All snapshots stay, and a new one keeps the state"
             + " that is replaced.",
     footer = "Example: trivet volume rollback db@before-upgrade")
-final class VolumeRollbackCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class VolumeRollbackCommand extends ClientAction {
 
   @Parameters(
       paramLabel = "VOLUME@NAME",
@@ -35,10 +30,11 @@ final class VolumeRollbackCommand implements Callable<Integer> {
   private boolean discard;
 
   @Override
-  public Integer call() {
+  protected void run() {
     SnapshotArgument target = SnapshotArgument.parse(arguments);
     String volume = target.volume();
-    try (TrivetClient client = connection.connect()) {
+    try {
+      TrivetClient client = client();
       List<VolumeSnapshot> replaced =
           client.volumes().snapshots().rollback(volume, target.name(), discard).stream().toList();
       VolumeSnapshotCommand.show(
@@ -50,7 +46,6 @@ final class VolumeRollbackCommand implements Callable<Integer> {
               output.line("the replaced state is in " + VolumeSnapshotCommand.fullName(each));
             }
           });
-      return 0;
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.VOLUME_IN_USE
           ? new CommandFailure(

@@ -39,7 +39,7 @@ final class VolumeSnapshotCommand {
       description =
           "Take a snapshot of one or more volumes at the same instant, also while they are mounted.",
       footer = "Example: trivet volume snapshot create db db-wal before-upgrade")
-  int create(
+  void create(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -49,20 +49,18 @@ final class VolumeSnapshotCommand {
               description = "The volumes, then the snapshot's name; or VOLUME@NAME.")
           List<String> arguments) {
     SnapshotArgument snapshot = SnapshotArgument.parse(arguments);
-    try (TrivetClient client = connection.connect()) {
-      if (!arguments.getLast().contains("@") && isVolume(client, snapshot.name())) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            snapshot.name()
-                + " is a volume, so the snapshot's name may be missing; add one after the last volume, or write VOLUME@NAME");
-      }
-      List<VolumeSnapshot> taken =
-          client.volumes().snapshots().create(snapshot.name(), snapshot.volumes());
-      show(
-          taken,
-          output,
-          () -> taken.forEach(each -> output.line("created snapshot " + fullName(each))));
-      return 0;
+    TrivetClient client = connection.client();
+    if (!arguments.getLast().contains("@") && isVolume(client, snapshot.name())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          snapshot.name()
+              + " is a volume, so the snapshot's name may be missing; add one after the last volume, or write VOLUME@NAME");
     }
+    List<VolumeSnapshot> taken =
+        client.volumes().snapshots().create(snapshot.name(), snapshot.volumes());
+    show(
+        taken,
+        output,
+        () -> taken.forEach(each -> output.line("created snapshot " + fullName(each))));
   }
 
   private static boolean isVolume(TrivetClient client, String name) {
@@ -85,21 +83,18 @@ final class VolumeSnapshotCommand {
         "SIZE is that of a snapshot's files. FREES is what deleting only that snapshot would free.",
         "Example: trivet volume snapshot ls db"
       })
-  int list(
+  void list(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "VOLUME", description = "The volume.") String volume)
       throws InterruptedException {
-    try (TrivetClient client = connection.connect()) {
-      VolumeSnapshots snapshots = client.volumes().snapshots();
-      if (output.isValue()) {
-        snapshots.list(volume).forEach(each -> output.line(fullName(each)));
-        return 0;
-      }
-      SnapshotList list = awaitSizes(snapshots, volume);
-      output.show(() -> list, List::of, () -> printTable(list, output));
-      return 0;
+    VolumeSnapshots snapshots = connection.client().volumes().snapshots();
+    if (output.isValue()) {
+      snapshots.list(volume).forEach(each -> output.line(fullName(each)));
+      return;
     }
+    SnapshotList list = awaitSizes(snapshots, volume);
+    output.show(() -> list, List::of, () -> printTable(list, output));
   }
 
   private static SnapshotList awaitSizes(VolumeSnapshots snapshots, String volume)
@@ -117,7 +112,7 @@ final class VolumeSnapshotCommand {
       name = "rm",
       description = "Delete snapshots for good. Their mounts and clones keep working.",
       footer = "Example: trivet volume snapshot rm db@before-upgrade")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(
@@ -129,19 +124,17 @@ final class VolumeSnapshotCommand {
           List<String> arguments) {
     List<SnapshotArgument> snapshots = SnapshotArgument.parseEach(arguments);
     List<String> names = snapshots.stream().map(SnapshotArgument::fullName).toList();
-    try (TrivetClient client = connection.connect()) {
-      if (snapshots.size() > 1) {
-        requireAll(client, snapshots);
-      }
-      for (SnapshotArgument snapshot : snapshots) {
-        client.volumes().snapshots().delete(snapshot.volume(), snapshot.name());
-        if (!output.isJson() && !output.isValue() && !snapshot.equals(snapshots.getLast())) {
-          output.line("deleted snapshot " + snapshot.fullName());
-        }
-      }
-      output.done("deleted snapshot " + names.getLast());
-      return 0;
+    TrivetClient client = connection.client();
+    if (snapshots.size() > 1) {
+      requireAll(client, snapshots);
     }
+    for (SnapshotArgument snapshot : snapshots) {
+      client.volumes().snapshots().delete(snapshot.volume(), snapshot.name());
+      if (!output.isJson() && !output.isValue() && !snapshot.equals(snapshots.getLast())) {
+        output.line("deleted snapshot " + snapshot.fullName());
+      }
+    }
+    output.done("deleted snapshot " + names.getLast());
   }
 
   /** Also catches "VOLUME VOLUME NAME", which is the form of {@code create}. */
@@ -162,7 +155,7 @@ final class VolumeSnapshotCommand {
       description =
           "Show or set how many hourly, daily, weekly and monthly snapshots the cluster keeps.",
       footer = "Example: trivet volume snapshot schedule db hourly=24,daily=7,weekly=4,monthly=12")
-  int schedule(
+  void schedule(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "VOLUME", index = "0", description = "The volume.") String name,
@@ -176,15 +169,13 @@ final class VolumeSnapshotCommand {
           @Nullable List<String> words) {
     SnapshotSchedule wanted =
         words == null ? null : SnapshotSchedules.parse(String.join(" ", words));
-    try (TrivetClient client = connection.connect()) {
-      VolumeRecord volume = wanted == null ? client.volumes().get(name) : set(client, name, wanted);
-      String text = SnapshotSchedules.format(volume.getSnapshotSchedule());
-      output.show(
-          volume::getSnapshotSchedule,
-          () -> List.of(text),
-          () -> output.line("snapshot schedule of volume " + name + ": " + text));
-      return 0;
-    }
+    TrivetClient client = connection.client();
+    VolumeRecord volume = wanted == null ? client.volumes().get(name) : set(client, name, wanted);
+    String text = SnapshotSchedules.format(volume.getSnapshotSchedule());
+    output.show(
+        volume::getSnapshotSchedule,
+        () -> List.of(text),
+        () -> output.line("snapshot schedule of volume " + name + ": " + text));
   }
 
   private static VolumeRecord set(TrivetClient client, String name, SnapshotSchedule schedule) {

@@ -2,9 +2,8 @@ package dev.trivet.cli.webhooks;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.Quantities;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
@@ -22,12 +21,10 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -40,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "events             Gets the events that 'trivet bucket events add' selects.",
       "Example: trivet webhook set ops https://ntfy.example.com/my-topic --type ntfy"
     })
-final class WebhookSetCommand implements Callable<Integer> {
+final class WebhookSetCommand extends ClientAction {
 
   private static final Duration PLAUSIBLE_PERIOD = Duration.ofSeconds(10);
 
@@ -54,9 +51,6 @@ final class WebhookSetCommand implements Callable<Integer> {
     heartbeat,
     events
   }
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Parameters(
       index = "0",
@@ -122,7 +116,7 @@ final class WebhookSetCommand implements Callable<Integer> {
   private @Nullable String bucketPrefix;
 
   @Override
-  public Integer call() {
+  protected void run() {
     SetWebhookRequest.Builder request =
         SetWebhookRequest.newBuilder().setName(name).setSettings(settings());
     if (url != null && url.isBlank()) {
@@ -137,23 +131,21 @@ final class WebhookSetCommand implements Callable<Integer> {
     if (tokenFile != null || removesToken) {
       request.getTargetBuilder().setToken(tokenFile == null ? "" : read("token", tokenFile));
     }
-    try (TrivetClient client = connection.connect()) {
-      var _ = client.cluster().requireSupported();
-      Webhook webhook = client.webhooks().set(request.build());
-      output.show(
-          () -> webhook,
-          () -> List.of(webhook.getName()),
-          () -> {
-            output.line(
-                "set webhook "
-                    + webhook.getName()
-                    + " of type "
-                    + WebhooksCommand.typeOf(webhook)
-                    + (webhook.getArn().isEmpty() ? "" : ": " + webhook.getArn()));
-            output.hint("Check it with 'trivet webhook test " + webhook.getName() + "'.");
-          });
-      return 0;
-    }
+    TrivetClient client = client();
+    var _ = client.cluster().requireSupported();
+    Webhook webhook = client.webhooks().set(request.build());
+    output.show(
+        () -> webhook,
+        () -> List.of(webhook.getName()),
+        () -> {
+          output.line(
+              "set webhook "
+                  + webhook.getName()
+                  + " of type "
+                  + WebhooksCommand.typeOf(webhook)
+                  + (webhook.getArn().isEmpty() ? "" : ": " + webhook.getArn()));
+          output.hint("Check it with 'trivet webhook test " + webhook.getName() + "'.");
+        });
   }
 
   private WebhookSettings settings() {

@@ -3,7 +3,6 @@ package dev.trivet.cli.webhooks;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.webhooks.BucketEvent;
 import dev.trivet.proto.webhooks.ListWebhooksResponse;
 import dev.trivet.proto.webhooks.Webhook;
@@ -26,80 +25,66 @@ public final class WebhooksCommand {
       name = "ls",
       description = "List the webhooks and their errors. Of a URL, only the host is shown.",
       footer = "Example: trivet webhook ls")
-  int list(@Mixin Connection connection, @Mixin Output output) {
-    try (TrivetClient client = connection.connect()) {
-      ListWebhooksResponse all = client.webhooks().list();
-      output.show(
-          () -> all,
-          () -> all.getWebhooksList().stream().map(Webhook::getName).toList(),
-          () -> table(all).print(output));
-      return 0;
-    }
+  void list(@Mixin Connection connection, @Mixin Output output) {
+    ListWebhooksResponse all = connection.client().webhooks().list();
+    output.show(
+        () -> all,
+        () -> all.getWebhooksList().stream().map(Webhook::getName).toList(),
+        () -> table(all).print(output));
   }
 
   @Command(
       name = "test",
       description = "Have a node send a test message. Exits with 7 unless the receiver accepts it.",
       footer = "Example: trivet webhook test ops")
-  int test(
+  void test(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The webhook.") String name) {
-    try (TrivetClient client = connection.connect()) {
-      output.done(client.webhooks().test(name).getOrigin() + " accepted the test message");
-      return 0;
-    }
+    output.done(
+        connection.client().webhooks().test(name).getOrigin() + " accepted the test message");
   }
 
   @Command(
       name = "rm",
       description = "Remove a webhook that no bucket uses, and discard its queued events.",
       footer = "Example: trivet webhook rm ops")
-  int remove(
+  void remove(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The webhook.") String name) {
-    try (TrivetClient client = connection.connect()) {
-      long queued = client.webhooks().remove(name).getQueuedEvents();
-      output.done("removed webhook " + name + (queued == 0 ? "" : "; events discarded: " + queued));
-      return 0;
-    }
+    long queued = connection.client().webhooks().remove(name).getQueuedEvents();
+    output.done("removed webhook " + name + (queued == 0 ? "" : "; events discarded: " + queued));
   }
 
   @Command(
       name = "dismiss",
       description = "Reset the count of dropped events, which ends the verdict's finding.",
       footer = "Example: trivet webhook dismiss thumbnails")
-  int dismiss(
+  void dismiss(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The webhook.") String name) {
-    try (TrivetClient client = connection.connect()) {
-      output.done(
-          "dismissed the dropped events of webhook " + client.webhooks().dismiss(name).getName());
-      return 0;
-    }
+    output.done(
+        "dismissed the dropped events of webhook "
+            + connection.client().webhooks().dismiss(name).getName());
   }
 
   @Command(
       name = "skip",
       description = "Discard the oldest event of a failing webhook, so that the others can follow.",
       footer = "Example: trivet webhook skip thumbnails")
-  int skip(
+  void skip(
       @Mixin Connection connection,
       @Mixin Output output,
       @Parameters(paramLabel = "NAME", description = "The webhook.") String name) {
-    try (TrivetClient client = connection.connect()) {
-      BucketEvent event = client.webhooks().skip(name);
-      String object = event.getBucket() + "/" + event.getKey();
-      output.show(
-          () -> event,
-          () -> List.of(object),
-          () ->
-              output.line(
-                  "skipped " + event.getName() + " of " + object.replaceAll("\\p{Cc}", "?")));
-      return 0;
-    }
+    BucketEvent event = connection.client().webhooks().skip(name);
+    String object = event.getBucket() + "/" + event.getKey();
+    output.show(
+        () -> event,
+        () -> List.of(object),
+        () ->
+            output.line("skipped " + event.getName() + " of " + object.replaceAll("\\p{Cc}", "?")));
   }
 
   static String typeOf(Webhook webhook) {
