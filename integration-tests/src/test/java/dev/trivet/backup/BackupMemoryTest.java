@@ -2,7 +2,7 @@ package dev.trivet.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.backup.format.ContentWriter;
+import dev.trivet.backup.repository.ContentWriter;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;

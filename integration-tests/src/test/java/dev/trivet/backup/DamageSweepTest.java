@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.format.ContentWriter;
+import dev.trivet.backup.repository.ContentWriter;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;

@@ -10,6 +10,8 @@ import com.google.common.collect.Maps;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.TestCluster.Result;
+import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.backup.storage.DirectoryStorage;
@@ -25,6 +27,7 @@ import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -235,7 +238,7 @@ final class DamagedBackupTest {
     sample.deleteKey("k7");
     BackupSummary backup = summary(node.run("backup create --no-encryption -o value" + repo));
     Directories.deleteTree(root.resolve("mirror"));
-    List<SectionIndex> sections = repository().index(backup).getSectionsList();
+    List<SectionIndex> sections = sectionsOf(backup);
 
     for (SectionIndex section : sections) {
       Map<String, ByteString> items =
@@ -290,9 +293,22 @@ final class DamagedBackupTest {
     assertThat(RestoredItems.read(node.client, DOCS, "repaired")).isEqualTo(sample.items);
   }
 
+  /** Each with the lists of all its parts. */
+  private List<SectionIndex> sectionsOf(BackupSummary backup) {
+    List<SectionIndex> sections = new ArrayList<>();
+    try (ContentReader reader = repository().reader()) {
+      for (SavedSection section : repository().openIndex(backup).sections()) {
+        SectionIndex.Builder whole = section.header().toBuilder();
+        section.parts(reader::read).forEach(whole::mergeFrom);
+        sections.add(whole.build());
+      }
+    }
+    return sections;
+  }
+
   /** Without a spool each chunk is read twice, and the second read of the last one fails. */
   private void interruptAfterOneChunk(BackupSummary backup, String name) throws IOException {
-    Path last = pathOf(repository().index(backup).getSections(1).getChunksList().getLast());
+    Path last = pathOf(sectionsOf(backup).get(1).getChunksList().getLast());
     MemoryStorage storage = new MemoryStorage();
     for (Path file : TestCluster.files(root)) {
       storage.files.put(root.relativize(file).toString(), Files.readAllBytes(file));

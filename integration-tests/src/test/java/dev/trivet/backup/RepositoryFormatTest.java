@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.trivet.backup.format.ContentReader;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Pruner;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
@@ -253,17 +253,6 @@ final class RepositoryFormatTest {
     }
 
     assertThat(node.restoredChunks).hasValue(30);
-  }
-
-  @Test
-  void theMethodsOfFormatOneReadABackupOfFormatTwo() {
-    BackupSummary backup = backUp();
-    Repository repository = repository();
-
-    List<StoredFile> files = StoredFile.allOf(repository.index(backup).getSections(0));
-
-    assertThat(files.stream().mapToLong(file -> repository.read(file).length).sum())
-        .isEqualTo(backup.getSizeBytes());
   }
 
   /** The larger extents have fragments in files of their own, and one that spans two pieces. */

@@ -8,7 +8,6 @@ import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.backup.ServiceCommands;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
 import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.console.Finding;
@@ -33,7 +32,6 @@ final class ScheduledBackupTest {
 
   private static final class Options {
     @Mixin final RepositoryOptions repo = new RepositoryOptions();
-    @Mixin final S3KeyOptions accessKey = new S3KeyOptions();
     @Mixin final RetentionOptions keep = new RetentionOptions();
     @Mixin final FollowOptions follow = new FollowOptions();
     @Mixin final Output output = new Output();
@@ -49,8 +47,7 @@ final class ScheduledBackupTest {
       // The schedule's command gets the key only as its default.
       Options options =
           CommandLine.populateCommand(new Options(), ("--keep 1" + ssh.repo()).split(" "));
-      ServiceCommands commands =
-          new ServiceCommands(options.repo, options.accessKey, options.output);
+      ServiceCommands commands = new ServiceCommands(options.repo, options.output);
       String scheduled = lineOf(commands.backup("1h", "7d", options.keep, () -> key));
       node.importFiles("volume", "file", BackupNode.text(1, 1_500_000));
       var _ = node.run("backup create" + repo);

@@ -7,10 +7,13 @@ import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.backup.TestCluster.Result;
+import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.SectionIndex;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -131,9 +134,18 @@ final class SharedExtentsIT {
             new DirectoryStorage(directory.resolve(name)), new NotedProgress().options(null));
     StringBuilder data = new StringBuilder();
     BackupSummary newest = repository.backups().getBackupsList().getLast();
-    for (SectionIndex section : repository.index(newest).getSectionsList()) {
-      StoredFile.allOf(section)
-          .forEach(file -> data.append(new String(repository.read(file), ISO_8859_1)));
+    try (ContentReader reader = repository.reader()) {
+      for (SavedSection section : repository.openIndex(newest).sections()) {
+        for (SectionIndex part : section.parts(reader::read)) {
+          part.getChunksList()
+              .forEach(chunk -> data.append(new String(reader.read(chunk), ISO_8859_1)));
+          for (ExtentSize extent : part.getExtentsList()) {
+            for (int piece = 0; piece < StoredFile.piecesOf(extent).size(); piece++) {
+              data.append(new String(reader.read(extent, piece), ISO_8859_1));
+            }
+          }
+        }
+      }
     }
     return data.toString();
   }

@@ -54,7 +54,6 @@ final class CliReference {
           new OptionGroup("Swarm options", "--docker-host"),
           new OptionGroup("Login options", "--password-file"),
           new OptionGroup("Repository options", "--repo"),
-          new OptionGroup("S3 key options", "--access-key-id"),
           new OptionGroup("Retention options", "--keep-daily"));
 
   private final StringBuilder page = new StringBuilder();

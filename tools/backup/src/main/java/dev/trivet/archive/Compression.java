@@ -177,13 +177,15 @@ public enum Compression {
     return bytes;
   }
 
-  /** The library unpacks its native code into the temporary directory. */
-  private static void loadZstd() {
+  /**
+   * The library unpacks its native code into the temporary directory. Throws LOCAL_IO if it cannot.
+   */
+  public static void loadZstd() {
     try {
       Native.load();
     } catch (LinkageError e) {
       throw ErrorCode.LOCAL_IO.exception(
-          "cannot load the zstd library: the directory %s must be writable and allow programs to run; otherwise use the zstd program in a pipe"
+          "cannot load the zstd library: the directory %s must be writable and allow programs to run (TRIVET_JVM_OPTIONS=-Djava.io.tmpdir=DIR sets another)"
               .formatted(System.getProperty("java.io.tmpdir")),
           e);
     }

@@ -1,8 +1,8 @@
 package dev.trivet.backup;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.Spool;

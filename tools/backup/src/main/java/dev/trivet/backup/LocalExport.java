@@ -2,9 +2,9 @@ package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.SavedIndex;
 import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.Spool;

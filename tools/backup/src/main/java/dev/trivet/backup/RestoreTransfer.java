@@ -2,9 +2,9 @@ package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
-import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.SavedIndex;
 import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.transfer.BackupCalls;
@@ -83,18 +83,14 @@ public final class RestoreTransfer {
 
   /** Restores nothing if the repository lacks anything of the target. */
   public RestoreReport run() {
-    return run(0);
-  }
-
-  /** A restore of everything also raises the revision by this much, and compacts the history. */
-  public RestoreReport run(long revisionBump) {
-    return run(revisionBump, /* acceptsDamage= */ false);
+    return run(0, /* acceptsDamage= */ false);
   }
 
   /**
    * Restores all that is intact. The report names what is lost, and the damage that is to blame.
    *
-   * @param revisionBump a restore of everything skips this many more revisions
+   * @param revisionBump a restore of everything skips this many more revisions, and compacts the
+   *     history
    */
   public RestoreReport runDespiteDamage(long revisionBump) {
     return Losses.requireAnything(run(revisionBump, /* acceptsDamage= */ true));

@@ -4,9 +4,9 @@ import com.google.common.hash.Hashing;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.Salvaged;
 import dev.trivet.backup.format.SavedSection;
+import dev.trivet.backup.repository.ContentReader;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.Spool;
 import dev.trivet.common.ByteRanges;
@@ -54,7 +54,8 @@ final class Salvage {
   /** Marks the lost ranges of a chunk until it is parsed. No user's data begins with it. */
   private final ByteString marker = ByteString.copyFromUtf8(UUID.randomUUID().toString());
 
-  @GuardedBy("this") private final Set<String> problems = new LinkedHashSet<>();
+  @GuardedBy("this")
+  private final Set<String> problems = new LinkedHashSet<>();
 
   Salvage(ContentReader reader) {
     this.reader = reader;

@@ -112,13 +112,13 @@ final class SavedKeys implements AutoCloseable {
                   revisionOf(row),
                   value.byteAt(KIND_OFFSET) == DELETION,
                   true,
-                  ChunkReader.number(value.substring(LEASE_OFFSET)),
+                  DiskMap.number(value.substring(LEASE_OFFSET)),
                   keyOf(row)));
       case "revisions" -> {
         ByteString change = row.getKey();
         boolean isDeletion =
             change.size() > CHANGE_KIND_OFFSET && change.byteAt(CHANGE_KIND_OFFSET) == DELETION;
-        note(new Change(ChunkReader.number(change), isDeletion, false, 0, value));
+        note(new Change(DiskMap.number(change), isDeletion, false, 0, value));
       }
       case "lease" -> {
         var _ = leases.add(DiskMap.bytes(ChunkReader.value(row, LeaseRecord.parser()).getId()));
@@ -224,7 +224,7 @@ final class SavedKeys implements AutoCloseable {
   }
 
   private static long revisionOf(SnapshotRow version) {
-    return ChunkReader.number(version.getKey().substring(version.getKey().size() - Long.BYTES));
+    return DiskMap.number(version.getKey().substring(version.getKey().size() - Long.BYTES));
   }
 
   /** The history has the byte 255 after each zero byte of a key. */

@@ -161,7 +161,7 @@ final class SavedVolume implements AutoCloseable {
       throw ErrorCode.REPOSITORY_DAMAGED.exception(
           "the backup has an invalid name in the directory " + directory.path());
     }
-    long number = ChunkReader.number(entry.getValue());
+    long number = DiskMap.number(entry.getValue());
     InodeRecord inode = number == InodeRules.ROOT ? null : inode(number);
     if (inode == null && hasGap && !directory.isWithin(number)) {
       inode = standIn(number, directory.inode());

@@ -41,14 +41,18 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
 
   private final HashFunction hashing = Hashing.sipHash24(ThreadLocalRandom.current().nextLong(), 0);
 
-  @GuardedBy("this") private final ScratchFile log = new ScratchFile();
+  @GuardedBy("this")
+  private final ScratchFile log = new ScratchFile();
 
-  @GuardedBy("this") private ScratchFile table = new ScratchFile();
+  @GuardedBy("this")
+  private ScratchFile table = new ScratchFile();
 
   /** This many leading bits of a hash select its bucket. */
-  @GuardedBy("this") private int bucketBits;
+  @GuardedBy("this")
+  private int bucketBits;
 
-  @GuardedBy("this") private long size;
+  @GuardedBy("this")
+  private long size;
 
   public DiskMap() {
     table.append(new byte[BUCKET_BYTES]);
@@ -59,6 +63,7 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
     return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
   }
 
+  /** The big-endian number in the first eight bytes. */
   public static long number(ByteString bytes) {
     return bytes.asReadOnlyByteBuffer().getLong();
   }
@@ -110,7 +115,8 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
     return old;
   }
 
-  @GuardedBy("this") private void append(Slot slot, ByteString key, ByteString value) {
+  @GuardedBy("this")
+  private void append(Slot slot, ByteString key, ByteString value) {
     if (key.size() > Short.MAX_VALUE) {
       throw new IllegalArgumentException("a key of " + key.size() + " bytes is too long");
     }
@@ -124,7 +130,8 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
         slot.offset(), ByteBuffer.allocate(SLOT_BYTES).putInt(slot.hash()).putLong(offset).array());
   }
 
-  @GuardedBy("this") private Slot find(ByteString key) {
+  @GuardedBy("this")
+  private Slot find(ByteString key) {
     int hash = hashing.hashBytes(key.toByteArray()).asInt() | 1;
     while (true) {
       long start = (Integer.toUnsignedLong(hash) >>> (Integer.SIZE - bucketBits)) * BUCKET_BYTES;
@@ -145,7 +152,8 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
     }
   }
 
-  @GuardedBy("this") private void splitBuckets() {
+  @GuardedBy("this")
+  private void splitBuckets() {
     ScratchFile larger = new ScratchFile();
     try {
       for (long start = 0; start < table.size(); start += BUCKET_BYTES) {

@@ -230,7 +230,6 @@ public final class Cli {
 
   @Command(
       name = "trivet",
-      synopsisSubcommandLabel = "COMMAND",
       description =
           "Replicated storage for containers: volumes, S3 objects and an etcd-compatible key-value store.",
       exitCodeOnInvalidInput = 2,

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -25,6 +26,9 @@ final class CommandHelp extends Help {
 
   CommandHelp(CommandSpec command, ColorScheme colors) {
     super(command, colors);
+    if (!(command.userObject() instanceof Callable)) {
+      command.usageMessage().synopsisSubcommandLabel("COMMAND");
+    }
   }
 
   @Override

@@ -1,7 +1,7 @@
 package dev.trivet.cli;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
 import dev.trivet.cli.output.Output;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
@@ -21,13 +21,7 @@ final class CompletionCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     String script = AutoComplete.bash("trivet", command.root().commandLine());
-    if (output.isJson()) {
-      output.message(
-          Struct.newBuilder()
-              .putFields("script", Value.newBuilder().setStringValue(script).build()));
-    } else {
-      output.line(script);
-    }
+    output.result(Structs.of("script", Values.of(script)), script, script);
     return 0;
   }
 }

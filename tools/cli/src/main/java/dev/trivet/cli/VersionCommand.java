@@ -1,7 +1,7 @@
 package dev.trivet.cli;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
 import dev.trivet.cli.output.Output;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -16,15 +16,7 @@ final class VersionCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (output.isJson()) {
-      output.message(
-          Struct.newBuilder()
-              .putFields("version", Value.newBuilder().setStringValue(version()).build()));
-    } else if (output.isValue()) {
-      output.line(version());
-    } else {
-      output.line("trivet " + version());
-    }
+    output.result(Structs.of("version", Values.of(version())), version(), "trivet " + version());
     return 0;
   }
 

@@ -31,7 +31,7 @@ final class ObjectMd5 {
       return content;
     }
     return () -> {
-      Reading reading = new Reading(copyOf(before), Digests.md5());
+      Reading reading = new Reading(Digests.copy(before), Digests.md5());
       last = reading;
       return new DigestInputStream(
           new DigestInputStream(content.open(), reading.whole()), reading.part());
@@ -49,14 +49,6 @@ final class ObjectMd5 {
 
   /** Whether the stored parts are known to have this MD5 together. */
   boolean matches(String md5) {
-    return ended != null && Digests.hex(copyOf(ended)).equals(md5);
-  }
-
-  private static MessageDigest copyOf(MessageDigest digest) {
-    try {
-      return (MessageDigest) digest.clone();
-    } catch (CloneNotSupportedException e) {
-      throw new IllegalStateException("the JDK's MD5 can be cloned", e);
-    }
+    return ended != null && Digests.hex(Digests.copy(ended)).equals(md5);
   }
 }

@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.AbstractIterator;
 import dev.trivet.client.Blobs;
-import dev.trivet.proto.api.ListBlobsRequest;
-import dev.trivet.proto.api.ListBlobsResponse;
-import dev.trivet.proto.api.ListedBlob;
 import dev.trivet.proto.blobs.ListRequest;
 import dev.trivet.proto.blobs.ListedVersion;
 import dev.trivet.proto.blobs.Listing;
@@ -33,9 +30,9 @@ public final class ObjectListing extends AbstractIterator<ListedVersion> {
     this.request = ListRequest.newBuilder().setBucket(bucket).setPrefix(prefix);
   }
 
-  /** Current versions, through the call that nodes of every release have. */
+  /** Current versions, by key. */
   public static ObjectListing current(Blobs blobs, String bucket, String prefix) {
-    return new ObjectListing(request -> currentPage(blobs, request), bucket, prefix);
+    return new ObjectListing(blobs::listObjects, bucket, prefix);
   }
 
   /** Versions and delete markers, by key and then newest first. */
@@ -45,24 +42,6 @@ public final class ObjectListing extends AbstractIterator<ListedVersion> {
 
   public static ObjectListing empty() {
     return new ObjectListing(_ -> Listing.getDefaultInstance(), "", "");
-  }
-
-  private static Listing currentPage(Blobs blobs, ListRequest request) {
-    ListBlobsResponse response =
-        blobs.list(
-            ListBlobsRequest.newBuilder()
-                .setBucket(request.getBucket())
-                .setPrefix(request.getPrefix())
-                .setStartAfter(request.getAfterKey())
-                .build());
-    Listing.Builder page =
-        Listing.newBuilder().setMore(response.getMore() && response.getBlobsCount() > 0);
-    for (ListedBlob blob : response.getBlobsList()) {
-      page.addObjects(
-          ListedVersion.newBuilder().setKey(blob.getKey()).setManifest(blob.getManifest()));
-      page.setNextKey(blob.getKey());
-    }
-    return page.build();
   }
 
   /** Requests smaller pages of versions, for a caller that needs only the first few. */

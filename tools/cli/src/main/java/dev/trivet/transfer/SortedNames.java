@@ -4,19 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
-import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
-import dev.trivet.localio.FileErrors;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import com.google.common.primitives.Ints;
+import dev.trivet.localio.ScratchFile;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -24,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts any number of names into {@link ObjectListing#KEY_ORDER}: an external merge sort. Its
- * temporary files have no name, so a killed command leaves none behind. Not thread-safe.
+ * Sorts any number of names into {@link ObjectListing#KEY_ORDER}: an external merge sort in a
+ * {@link ScratchFile}. Not thread-safe.
  */
 public final class SortedNames implements AutoCloseable {
   private static final int MEMORY_BYTES = 8 << 20;
@@ -34,7 +23,11 @@ public final class SortedNames implements AutoCloseable {
 
   private final int memoryBytes;
   private final List<byte[]> buffered = new ArrayList<>();
-  private final List<FileChannel> runs = new ArrayList<>();
+
+  /** Each reads one sorted range of the file. */
+  private final List<Iterator<byte[]>> runs = new ArrayList<>();
+
+  private ScratchFile file = new ScratchFile();
   private long bufferedBytes;
 
   public SortedNames() {
@@ -60,81 +53,55 @@ public final class SortedNames implements AutoCloseable {
   }
 
   private void spill() {
-    List<FileChannel> merged = runs.size() < MAX_RUNS ? List.of() : List.copyOf(runs);
-    try {
-      FileChannel run = temporaryFile();
-      runs.add(run);
-      DataOutputStream out =
-          new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(run)));
-      for (Iterator<byte[]> names = mergeWith(merged); names.hasNext(); ) {
-        byte[] name = names.next();
-        out.writeInt(name.length);
-        out.write(name);
+    if (runs.size() < MAX_RUNS) {
+      addRun(mergeWith(List.of()));
+    } else {
+      try (ScratchFile _ = file) {
+        Iterator<byte[]> all = mergeWith(runs);
+        file = new ScratchFile();
+        runs.clear();
+        addRun(all);
       }
-      out.writeInt(-1);
-      out.flush();
-      run.position(0);
-    } catch (IOException e) {
-      throw failure(e);
     }
-    discard(merged);
     buffered.clear();
     bufferedBytes = 0;
   }
 
-  private Iterator<byte[]> mergeWith(List<FileChannel> files) {
+  private Iterator<byte[]> mergeWith(List<Iterator<byte[]>> others) {
     buffered.sort(Arrays::compareUnsigned);
-    List<Iterator<byte[]>> sources = new ArrayList<>(List.of(buffered.iterator()));
-    files.forEach(file -> sources.add(read(file)));
+    List<Iterator<byte[]>> sources = new ArrayList<>(others);
+    sources.add(buffered.iterator());
     return Iterators.mergeSorted(sources, Arrays::compareUnsigned);
   }
 
-  private static Iterator<byte[]> read(FileChannel run) {
-    DataInputStream in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(run)));
+  private void addRun(Iterator<byte[]> names) {
+    long start = file.size();
+    while (names.hasNext()) {
+      byte[] name = names.next();
+      file.append(Ints.toByteArray(name.length));
+      file.append(name);
+    }
+    runs.add(read(file, start, file.size()));
+  }
+
+  private static Iterator<byte[]> read(ScratchFile run, long start, long end) {
     return new AbstractIterator<>() {
+      private long offset = start;
+
       @Override
       protected byte @Nullable [] computeNext() {
-        try {
-          int length = in.readInt();
-          return length < 0 ? endOfData() : in.readNBytes(length);
-        } catch (IOException e) {
-          throw failure(e);
+        if (offset == end) {
+          return endOfData();
         }
+        int length = Ints.fromByteArray(run.read(offset, Integer.BYTES));
+        offset += Integer.BYTES + length;
+        return run.read(offset - length, length);
       }
     };
   }
 
-  private static FileChannel temporaryFile() throws IOException {
-    String configured = System.getenv().getOrDefault("TMPDIR", "");
-    Path directory =
-        Path.of(configured.isEmpty() ? System.getProperty("java.io.tmpdir") : configured);
-    return FileChannel.open(
-        Files.createTempFile(directory, "trivet-names", null),
-        StandardOpenOption.READ,
-        StandardOpenOption.WRITE,
-        StandardOpenOption.DELETE_ON_CLOSE);
-  }
-
-  private void discard(List<FileChannel> files) {
-    try {
-      for (FileChannel file : files) {
-        runs.remove(file);
-        file.close();
-      }
-    } catch (IOException e) {
-      throw failure(e);
-    }
-  }
-
-  private static TrivetException failure(IOException cause) {
-    return ErrorCode.LOCAL_IO.exception(
-        "cannot sort the names in a temporary file (TMPDIR sets its directory): "
-            + FileErrors.describe(cause),
-        cause);
-  }
-
   @Override
   public void close() {
-    discard(List.copyOf(runs));
+    file.close();
   }
 }

@@ -1,6 +1,6 @@
 /**
  * What a repository offers to backups and restores: a backup's index in parts ({@code SavedIndex}),
- * and chunks and extents wherever they are stored ({@code ContentReader}).
+ * and what is left of damaged content ({@code Salvaged}).
  */
 @NullMarked
 package dev.trivet.backup.format;

@@ -132,12 +132,6 @@ final class ConfigFile {
   }
 
   private static @Nullable TrivetException problemOf(byte[] file) {
-    try {
-      var _ = Envelope.PLAIN.open(NAME, file);
-      return null;
-    } catch (TrivetException e) {
-      Envelope.requireDamage(e);
-      return e;
-    }
+    return Envelope.damageOf(() -> Envelope.PLAIN.open(NAME, file));
   }
 }

@@ -31,7 +31,7 @@ final class ContentCheck implements AutoCloseable {
   private final Repository repository;
   private final boolean readsAll;
   private final Catalog catalog;
-  private final CatalogReader reader;
+  private final ContentReader reader;
 
   // By StoredFile.keyOf. The values of the second are messages.
   private final DiskMap checked = new DiskMap();
@@ -57,7 +57,7 @@ final class ContentCheck implements AutoCloseable {
     this.readsAll = readsAll;
     this.catalog = Catalog.load(repository);
     this.reader =
-        new CatalogReader(
+        new ContentReader(
             repository,
             catalog,
             (name, copy) -> {
@@ -218,12 +218,7 @@ final class ContentCheck implements AutoCloseable {
 
   private void checkMirror(String name) {
     byte[] frame = repository.get(Mirror.of(name));
-    try {
-      if (frame != null) {
-        var _ = repository.envelope().open(name, frame);
-      }
-    } catch (TrivetException e) {
-      Envelope.requireDamage(e);
+    if (frame != null && Envelope.damageOf(() -> repository.envelope().open(name, frame)) != null) {
       repository
           .progress()
           .note("warning: the repository's file " + Mirror.of(name) + " is damaged");
@@ -258,7 +253,7 @@ final class ContentCheck implements AutoCloseable {
   }
 
   private void replaceFromMirror(StoredFile file, RepositoryLock lock) {
-    Salvaged salvaged = new CatalogReader(repository, catalog).salvage(file);
+    Salvaged salvaged = new ContentReader(repository, catalog).salvage(file);
     if (salvaged.isIntact()) {
       lock.requireHeld();
       var _ = repository.write(file, salvaged.bytes().toByteArray());

@@ -2,9 +2,8 @@ package dev.trivet.backup.repository;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
-import com.github.luben.zstd.util.Native;
+import dev.trivet.archive.Compression;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.errors.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +49,7 @@ final class Encoding {
     if (content[0] == PLAIN) {
       return encoded;
     }
-    loadZstd();
+    Compression.loadZstd();
     long size = encoded.length == 0 ? -1 : Zstd.getFrameContentSize(encoded);
     if (size < 0 || size > Storage.MAX_FILE_BYTES) {
       throw Envelope.damaged(name, "cannot be decompressed");
@@ -59,20 +58,6 @@ final class Encoding {
       return Zstd.decompress(encoded, (int) size);
     } catch (ZstdException e) {
       throw Envelope.damaged(name, "cannot be decompressed: " + e.getMessage());
-    }
-  }
-
-  /**
-   * The library unpacks its native code into the temporary directory. Throws LOCAL_IO if it cannot.
-   */
-  static void loadZstd() {
-    try {
-      Native.load();
-    } catch (LinkageError e) {
-      throw ErrorCode.LOCAL_IO.exception(
-          "cannot load the zstd library: the directory %s must be writable and allow programs to run (TRIVET_JVM_OPTIONS=-Djava.io.tmpdir=DIR sets another)"
-              .formatted(System.getProperty("java.io.tmpdir")),
-          e);
     }
   }
 }

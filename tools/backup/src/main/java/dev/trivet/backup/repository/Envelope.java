@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -162,6 +163,17 @@ final class Envelope {
     crc.update(name.getBytes(UTF_8));
     crc.update(file, 0, file.length - CRC_BYTES);
     return (int) crc.getValue();
+  }
+
+  /** The damage that a read meets; null if there is none. Any other failure is thrown. */
+  static @Nullable TrivetException damageOf(Supplier<?> read) {
+    try {
+      var _ = read.get();
+      return null;
+    } catch (TrivetException e) {
+      requireDamage(e);
+      return e;
+    }
   }
 
   /** Rethrows any failure but damage. */

@@ -1,7 +1,6 @@
 package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.backup.format.ContentWriter;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.proto.repository.Recipe;
 import java.io.ByteArrayOutputStream;

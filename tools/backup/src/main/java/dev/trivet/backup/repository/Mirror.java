@@ -99,7 +99,7 @@ final class Mirror {
 
   /**
    * Gives summaries, roots of indexes and recipes both of their copies, as far as one is known to
-   * be missing or damaged. {@link CatalogWriter} does that for parts and chunks. Needs a lock.
+   * be missing or damaged. {@link ContentWriter} does that for parts and chunks. Needs a lock.
    */
   void repair(RepositoryLock lock) {
     Workers.forEach(repository.backupIds(), id -> repairBackup(id, lock));

@@ -2,7 +2,6 @@ package dev.trivet.backup.repository;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.repository.ListedPack;
 import dev.trivet.proto.repository.PackContents;
 import java.nio.ByteBuffer;
@@ -107,11 +106,8 @@ final class PackFile {
     for (Member member : members) {
       if (file != null && member.copy().end() <= file.length) {
         byte[] frame = Arrays.copyOfRange(file, member.copy().offset(), member.copy().end());
-        try {
-          var _ = repository.envelope().open(member.name(), frame);
+        if (Envelope.damageOf(() -> repository.envelope().open(member.name(), frame)) == null) {
           frames.add(new Frame(member.extentId(), UnsafeByteOperations.unsafeWrap(frame)));
-        } catch (TrivetException e) {
-          Envelope.requireDamage(e);
         }
       }
     }

@@ -32,6 +32,7 @@ final class Packs implements AutoCloseable {
   private static final Pattern NAME =
       Pattern.compile("(?:packs|index)/([0-9a-f]{2})/(\\1[0-9a-f]{30})");
   private static final int ID_BYTES = 16;
+  private static final SecureRandom RANDOM = new SecureRandom();
   private static final int INDEX_BYTES = 1 << 20;
 
   /** Each backup adds a small index file. A prune merges them once there are this many. */
@@ -50,7 +51,7 @@ final class Packs implements AutoCloseable {
       @Nullable List<PackFile.Member> members) {}
 
   private final Repository repository;
-  private final SecureRandom random = new SecureRandom();
+
   private final AtomicLong writtenBytes = new AtomicLong();
 
   // By a pack's id: its size, its time, its ListedPack, and the id of the index file that has its
@@ -269,9 +270,10 @@ final class Packs implements AutoCloseable {
     return Repository.parse(ListedPack.parser(), PackFile.name(id), table.toByteArray());
   }
 
-  private ByteString newId() {
+  /** For a pack, an index file or a file of recipes. */
+  static ByteString newId() {
     byte[] id = new byte[ID_BYTES];
-    random.nextBytes(id);
+    RANDOM.nextBytes(id);
     return ByteString.copyFrom(id);
   }
 

@@ -9,7 +9,6 @@ import dev.trivet.localio.DiskMap;
 import dev.trivet.parallel.Workers;
 import dev.trivet.proto.repository.Recipe;
 import dev.trivet.proto.repository.RecipeList;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -27,14 +26,13 @@ final class Recipes implements AutoCloseable {
 
   private static final Pattern NAME =
       Pattern.compile("(?:mirror/)?recipes/([0-9a-f]{2})/(\\1[0-9a-f]{30})");
-  private static final int ID_BYTES = 16;
+
   private static final int FILE_BYTES = 256 << 10;
 
   /** Each backup adds a small file. A prune merges them once there are this many. */
   private static final int MAX_SMALL_FILES = 8;
 
   private final Repository repository;
-  private final SecureRandom random = new SecureRandom();
 
   /** By {@link StoredFile#keyOf}: a {@code RecipeList} without duplicates. */
   private final DiskMap byKey = new DiskMap();
@@ -45,11 +43,14 @@ final class Recipes implements AutoCloseable {
   private final DiskMap smallFiles = new DiskMap();
   private final DiskMap damagedFiles = new DiskMap();
 
-  @GuardedBy("this") private final RecipeList.Builder unwritten = RecipeList.newBuilder();
+  @GuardedBy("this")
+  private final RecipeList.Builder unwritten = RecipeList.newBuilder();
 
-  @GuardedBy("this") private int unwrittenBytes;
+  @GuardedBy("this")
+  private int unwrittenBytes;
 
-  @GuardedBy("this") private long writtenBytes;
+  @GuardedBy("this")
+  private long writtenBytes;
 
   Recipes(Repository repository) {
     this.repository = repository;
@@ -162,9 +163,7 @@ final class Recipes implements AutoCloseable {
     if (unwrittenBytes == 0) {
       return;
     }
-    byte[] id = new byte[ID_BYTES];
-    random.nextBytes(id);
-    String name = StoredFile.name(DIRECTORY, ByteString.copyFrom(id));
+    String name = StoredFile.name(DIRECTORY, Packs.newId());
     byte[] file = repository.envelope().seal(name, unwritten.build().toByteArray());
     for (String target : List.of(name, Mirror.of(name))) {
       repository.put(target, file);

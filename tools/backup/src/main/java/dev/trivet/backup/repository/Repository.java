@@ -1,31 +1,23 @@
 package dev.trivet.backup.repository;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.trivet.backup.format.BackupOrder;
-import dev.trivet.backup.format.ContentReader;
-import dev.trivet.backup.format.ContentWriter;
 import dev.trivet.backup.format.SavedIndex;
-import dev.trivet.backup.format.SavedSection;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.common.BackupTimes;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.parallel.Workers;
-import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.MetadataFile;
 import dev.trivet.proto.backup.RepositoryConfig;
-import dev.trivet.proto.backup.SectionIndex;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -59,9 +51,6 @@ public final class Repository {
 
   /** The frame of the file "config". Its format is only ever raised. */
   private volatile byte[] config;
-
-  /** Serves {@link #read(StoredFile)}. Its temporary files are closed when it is collected. */
-  @GuardedBy("this") private @Nullable Catalog lastCatalog;
 
   private Repository(Storage storage, Envelope envelope, Options options, byte[] config) {
     this.config = config;
@@ -163,7 +152,7 @@ public final class Repository {
 
   /** Lists the repository's content for reading. The caller closes the result. */
   public ContentReader reader() {
-    return new CatalogReader(this, Catalog.load(this));
+    return new ContentReader(this, Catalog.load(this));
   }
 
   /**
@@ -172,7 +161,7 @@ public final class Repository {
    */
   public ContentWriter writer(RepositoryLock lock) {
     raiseFormat();
-    return new CatalogWriter(this, lock);
+    return new ContentWriter(this, lock);
   }
 
   /** Begins with the date, which need not agree with the order of {@link #backups()}. */
@@ -302,62 +291,12 @@ public final class Repository {
     }
   }
 
-  /**
-   * A backup's index with all its lists in memory. {@link #openIndex} suits backups of any size.
-   */
-  public BackupIndex index(BackupSummary backup) {
-    BackupIndex.Builder index =
-        parse(
-            BackupIndex.parser(), StoredFile.of(backup.getIndex()).name(), read(backup.getIndex()))
-            .toBuilder();
-    for (SectionIndex.Builder section : index.getSectionsBuilderList()) {
-      for (MetadataFile part : List.copyOf(section.getPartsList())) {
-        section.mergeFrom(SavedSection.parsePart(read(part)));
-      }
-      section.clearParts();
-    }
-    return index.build();
-  }
-
-  /**
-   * The size without the frame of every metadata and data file outside packs, by name, all in
-   * memory.
-   */
-  public Map<String, Long> files() {
-    Map<String, Long> sizes = new HashMap<>();
-    for (String directory : List.of(StoredFile.METADATA, StoredFile.DATA)) {
-      storage.list(
-          directory,
-          entry -> sizes.put(entry.name(), entry.sizeBytes() - envelope.overheadBytes()));
-    }
-    return sizes;
-  }
-
   /** What a metadata file with this payload is called. */
   public MetadataFile describe(byte[] payload) {
     return MetadataFile.newBuilder()
         .setHash(envelope.hash(payload))
         .setSizeBytes(payload.length)
         .build();
-  }
-
-  public byte[] read(MetadataFile file) {
-    return read(StoredFile.of(file));
-  }
-
-  /** Reads one file, wherever it is stored. {@link #reader} needs fewer requests for many. */
-  public byte[] read(StoredFile file) {
-    byte[] frame = get(file.name());
-    return frame == null
-        ? new CatalogReader(this, catalogWith(file)).read(file)
-        : payloadOf(file, frame);
-  }
-
-  private synchronized Catalog catalogWith(StoredFile file) {
-    if (lastCatalog == null || !lastCatalog.has(file)) {
-      lastCatalog = Catalog.load(this);
-    }
-    return lastCatalog;
   }
 
   /** Opens a frame, and checks that it has the expected content. */

@@ -1,6 +1,5 @@
 package dev.trivet.backup.repository;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.common.Digests;
@@ -20,22 +19,21 @@ import org.jspecify.annotations.Nullable;
 final class RepositoryKey {
   private static final int ITERATIONS = 210_000;
   private static final int MAX_ITERATIONS = 100 * ITERATIONS;
-  private static final String HMAC = "HmacSHA256";
 
   private final SecretKey encryption;
-  private final SecretKey naming;
+  private final byte[] naming;
   private final ByteString check;
 
   private RepositoryKey(String passphrase, ByteString salt, int iterations) {
     try {
       PBEKeySpec spec =
           new PBEKeySpec(passphrase.toCharArray(), salt.toByteArray(), iterations, 256);
-      byte[] derived =
+      byte[] master =
           SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512").generateSecret(spec).getEncoded();
-      SecretKey master = new SecretKeySpec(derived, HMAC);
-      this.encryption = new SecretKeySpec(hmac(master, "encryption".getBytes(US_ASCII)), "AES");
-      this.naming = new SecretKeySpec(hmac(master, "naming".getBytes(US_ASCII)), HMAC);
-      this.check = ByteString.copyFrom(hmac(master, "check".getBytes(US_ASCII)));
+
+      this.encryption = new SecretKeySpec(Digests.hmac(master, "encryption"), "AES");
+      this.naming = Digests.hmac(master, "naming");
+      this.check = ByteString.copyFrom(Digests.hmac(master, "check"));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has PBKDF2", e);
     }
@@ -92,10 +90,6 @@ final class RepositoryKey {
 
   /** A keyed hash, so that a file's name does not confirm a guess of its content. */
   byte[] hash(byte[] content) {
-    return hmac(naming, content);
-  }
-
-  private static byte[] hmac(SecretKey key, byte[] content) {
-    return Digests.hmac(key.getEncoded(), content);
+    return Digests.hmac(naming, content);
   }
 }

@@ -2,7 +2,6 @@ package dev.trivet.backup.repository;
 
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.proto.backup.MetadataFile;
@@ -54,12 +53,7 @@ public record StoredFile(String name, long sizeBytes) {
     return name(DATA, extentId) + "." + number;
   }
 
-  /** A section's chunks and pieces. A lost extent has none. */
-  public static List<StoredFile> allOf(SectionIndex section) {
-    return Lists.newArrayList(eachOf(section));
-  }
-
-  /** Like {@link #allOf}, but computed during the iteration. */
+  /** A section's chunks and pieces, computed during the iteration. A lost extent has none. */
   static Iterable<StoredFile> eachOf(SectionIndex section) {
     Set<ByteString> lost = Set.copyOf(section.getLostExtentsList());
     return Iterables.concat(

@@ -13,7 +13,7 @@ import java.util.List;
 final class UsedContent implements AutoCloseable {
   private final Repository repository;
   private final Catalog catalog;
-  private final CatalogReader reader;
+  private final ContentReader reader;
 
   /** By {@link StoredFile#keyOf}: the one copy to keep, or nothing to keep all. */
   private final DiskMap used = new DiskMap();
@@ -29,7 +29,7 @@ final class UsedContent implements AutoCloseable {
   UsedContent(Repository repository, Catalog catalog) {
     this.repository = repository;
     this.catalog = catalog;
-    this.reader = new CatalogReader(repository, catalog);
+    this.reader = new ContentReader(repository, catalog);
   }
 
   /**

@@ -216,17 +216,7 @@ public final class SftpStorage implements Storage {
   @Override
   public void sync() {
     List<String> directories = new ArrayList<>(List.of("..", "."));
-    for (String name :
-        List.of(
-            "backups",
-            "meta",
-            "data",
-            "packs",
-            "index",
-            "recipes",
-            "mirror",
-            "mirror/meta",
-            "mirror/recipes")) {
+    for (String name : DIRECTORIES) {
       directories.add(name);
       directories.addAll(subdirectories(name, _ -> {}));
     }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.PendingFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -18,9 +19,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +42,7 @@ public final class DirectoryStorage implements Storage {
     Path file = root.resolve(name);
     Path directory = requireNonNull(file.getParent());
     try {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectories(directory, PendingFiles.permissions(0700));
       Path draft = Files.createTempFile(directory, file.getFileName() + ".", TEMPORARY);
       try {
         write(draft, content);
@@ -140,17 +137,7 @@ public final class DirectoryStorage implements Storage {
   public void sync() {
     try {
       sync(root);
-      for (String name :
-          List.of(
-              "backups",
-              "meta",
-              "data",
-              "packs",
-              "index",
-              "recipes",
-              "mirror",
-              "mirror/meta",
-              "mirror/recipes")) {
+      for (String name : DIRECTORIES) {
         Path directory = root.resolve(name);
         if (Files.isDirectory(directory)) {
           try (DirectoryStream<Path> shards =

@@ -1,6 +1,7 @@
 package dev.trivet.backup.storage;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,19 @@ import org.jspecify.annotations.Nullable;
 public interface Storage extends AutoCloseable {
   /** No file of a repository is larger. */
   int MAX_FILE_BYTES = 48 << 20;
+
+  /** Every file below the top is in one of these, or in a directory in it. */
+  List<String> DIRECTORIES =
+      List.of(
+          "backups",
+          "meta",
+          "data",
+          "packs",
+          "index",
+          "recipes",
+          "mirror",
+          "mirror/meta",
+          "mirror/recipes");
 
   /**
    * A listed file.

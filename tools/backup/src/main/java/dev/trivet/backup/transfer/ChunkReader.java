@@ -89,7 +89,7 @@ public final class ChunkReader implements AutoCloseable {
           chunk.getTablesList().stream()
               .filter(each -> each.getTable().equals(table))
               .flatMap(each -> each.getRowsList().stream())
-              .mapToLong(row -> row.getKey().size() < Long.BYTES ? 0 : number(row.getKey()))
+              .mapToLong(row -> row.getKey().size() < Long.BYTES ? 0 : DiskMap.number(row.getKey()))
               .summaryStatistics();
       ranges.putLong(range.getMin()).putLong(range.getMax());
     }
@@ -105,18 +105,13 @@ public final class ChunkReader implements AutoCloseable {
           read(chunk).getTablesList().stream()
               .filter(each -> each.getTable().equals(table))
               .flatMap(each -> each.getRowsList().stream())
-              .collect(groupingBy(row -> number(row.getKey())));
+              .collect(groupingBy(row -> DiskMap.number(row.getKey())));
     }
     recent.putLast(wanted, byNumber);
     if (recent.size() > CACHED_CHUNKS) {
       recent.pollFirstEntry();
     }
     return byNumber.getOrDefault(number, List.of());
-  }
-
-  /** The big-endian number in the first eight bytes. */
-  public static long number(ByteString bytes) {
-    return bytes.asReadOnlyByteBuffer().getLong();
   }
 
   public static RowChunk parse(byte[] chunk) {

@@ -1,6 +1,6 @@
 package dev.trivet.backup.transfer;
 
-import static dev.trivet.backup.format.ContentWriter.MIN_FRAGMENT_BYTES;
+import static dev.trivet.backup.repository.ContentWriter.MIN_FRAGMENT_BYTES;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;

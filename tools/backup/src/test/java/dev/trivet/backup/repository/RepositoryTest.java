@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -190,7 +191,7 @@ final class RepositoryTest {
       assertThat(intact(repository)).isEqualTo(repository.backupIds()).contains(last);
       var _ = new Pruner(repository).prune(LAST_ONE, Set.of());
       assertThat(intact(repository)).containsExactly(last);
-      assertThat(repository.files()).hasSize(4).containsKey("data/notes.txt");
+      assertThat(files(repository)).hasSize(4).contains("data/notes.txt");
     }
   }
 
@@ -289,7 +290,7 @@ final class RepositoryTest {
 
     assertFails(
         () -> new Pruner(repository).prune(LAST_ONE, Set.of()), ErrorCode.REPOSITORY_DAMAGED);
-    assertThat(repository.files()).hasSize(3);
+    assertThat(files(repository)).hasSize(3);
 
     assertThat(new Pruner(repository).prune(LAST_ONE, Set.of(second)).getKeptIdsList())
         .containsExactly(first);
@@ -319,12 +320,12 @@ final class RepositoryTest {
     assertThat(report.getSparedIdsList()).containsExactly(replaced, intact, lacking);
     assertThat(intact(repository)).containsExactly(replaced, intact);
 
-    Set<String> files = repository.files().keySet();
+    Set<String> files = files(repository);
     report = new Pruner(repository).prune(retention, Set.of(lacking));
 
     assertThat(report.getRemovedIdsList()).containsExactly(lacking);
     assertThat(repository.backupIds()).containsExactly(replaced, intact, truncated);
-    assertThat(repository.files().keySet()).isEqualTo(files);
+    assertThat(files(repository)).isEqualTo(files);
 
     String later = backUp(repository, 5, 5);
     report = new Pruner(repository).prune(retention, Set.of());
@@ -500,6 +501,14 @@ final class RepositoryTest {
     return ByteBuffer.wrap(file.clone()).putInt(file.length - 4, (int) crc.getValue()).array();
   }
 
+  private static Set<String> files(Repository repository) {
+    Set<String> names = new HashSet<>();
+    for (String each : List.of(StoredFile.METADATA, StoredFile.DATA)) {
+      repository.storage().list(each, file -> names.add(file.name()));
+    }
+    return names;
+  }
+
   private Storage storage() {
     return new DirectoryStorage(directory);
   }
@@ -509,20 +518,7 @@ final class RepositoryTest {
   }
 
   private Repository.Options options(@Nullable String key, Duration lockWait) {
-    Progress progress =
-        new Progress() {
-          @Override
-          public void expect(long bytes) {}
-
-          @Override
-          public void advance(long bytes) {}
-
-          @Override
-          public void note(String text) {
-            notes.add(text);
-          }
-        };
-    return new Repository.Options(key, new RateLimit(0), lockWait, progress);
+    return new Repository.Options(key, new RateLimit(0), lockWait, notes::add);
   }
 
   private static void assertFails(ThrowableAssert.ThrowingCallable action, ErrorCode code) {

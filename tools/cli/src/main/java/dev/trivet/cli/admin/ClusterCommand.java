@@ -12,7 +12,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "cluster",
     description = "Inspect the cluster and change its members.",
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       ClusterStatusCommand.class,
       ClusterEventsCommand.class,

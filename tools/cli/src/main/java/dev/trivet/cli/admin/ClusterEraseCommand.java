@@ -12,7 +12,6 @@ import dev.trivet.proto.erasure.ErasureStatus.Phase;
 import dev.trivet.proto.erasure.GetErasureRequest;
 import dev.trivet.proto.erasure.StartErasureRequest;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -38,13 +37,12 @@ final class ClusterEraseCommand extends ClientAction {
 
   @Override
   protected void run() throws InterruptedException {
-    ErasureStatus status;
-    status = erase(client());
+    ErasureStatus status = erase(client());
     ErasureRecord erasure = status.getLast();
-    output.show(
-        () -> status,
-        () -> List.of(Long.toString(erasure.getRewrittenExtents())),
-        () -> output.line("rewrote " + erasure.getRewrittenExtents() + " extents"));
+    output.result(
+        status,
+        Long.toString(erasure.getRewrittenExtents()),
+        "rewrote " + erasure.getRewrittenExtents() + " extents");
     if (erasure.getSkippedExtents() > 0) {
       throw new CommandFailure(
           ErrorCode.CHECK_FAILED.exception(

@@ -1,11 +1,11 @@
 package dev.trivet.cli.admin;
 
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.proto.monitor.Event;
 import dev.trivet.proto.monitor.GetEventsResponse;
-import java.time.Instant;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,8 +40,7 @@ final class ClusterEventsCommand extends ClientAction {
   private void print(List<Event> events) {
     Table table = new Table("TIME", "NODE", "EVENT");
     for (Event event : events) {
-      table.row(
-          Instant.ofEpochSecond(event.getTimeMillis() / 1000), event.getNode(), event.getText());
+      table.row(Output.time(event.getTimeMillis()), event.getNode(), event.getText());
     }
     table.print(output);
   }

@@ -2,7 +2,6 @@ package dev.trivet.cli.admin;
 
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.proto.api.FinalizeUpgradeResponse;
-import java.util.List;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -18,16 +17,11 @@ final class ClusterFinalizeCommand extends ClientAction {
   protected void run() {
     FinalizeUpgradeResponse response = client().settings().finalizeUpgrade();
     int level = response.getFeatureLevel();
-    output.show(
-        () -> response,
-        () -> List.of(Integer.toString(level)),
-        () ->
-            output.line(
-                response.getPreviousLevel() == level
-                    ? "the cluster is already at feature level " + level
-                    : "raised the feature level from "
-                        + response.getPreviousLevel()
-                        + " to "
-                        + level));
+    output.result(
+        response,
+        Integer.toString(level),
+        response.getPreviousLevel() == level
+            ? "the cluster is already at feature level " + level
+            : "raised the feature level from " + response.getPreviousLevel() + " to " + level);
   }
 }

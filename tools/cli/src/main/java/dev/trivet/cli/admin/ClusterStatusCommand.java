@@ -126,11 +126,7 @@ final class ClusterStatusCommand extends ClientAction {
   }
 
   private void printVerdict(ClusterStatusResponse status) {
-    if (!status.hasVerdict()) {
-      output.line(
-          "verdict: none, because " + status.getAnsweringMember() + " runs a version before 0.3");
-      return;
-    }
+
     Verdict verdict = status.getVerdict();
     output.line("verdict: " + verdict.getLevel() + ": " + verdict.getSummary());
     verdict.getDetailsList().forEach(detail -> output.line("  " + detail));
@@ -160,7 +156,7 @@ final class ClusterStatusCommand extends ClientAction {
           "last verification of %s at %s: %s"
               .formatted(
                   check.getLocation(),
-                  Instant.ofEpochSecond(check.getEndedMillis() / 1000),
+                  Output.time(check.getEndedMillis()),
                   check.getError().isEmpty() ? "intact" : "FAILED: " + check.getError()));
     }
     if (backup.getRunning() > 0) {
@@ -169,7 +165,7 @@ final class ClusterStatusCommand extends ClientAction {
   }
 
   private static Instant endOf(BackupResult result) {
-    return Instant.ofEpochSecond(result.getEndedMillis() / 1000);
+    return Output.time(result.getEndedMillis());
   }
 
   static void printMembers(List<MemberStatus> members, Output output) {

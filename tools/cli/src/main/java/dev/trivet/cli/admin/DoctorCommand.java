@@ -1,13 +1,12 @@
 package dev.trivet.cli.admin;
 
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Values;
 import dev.trivet.cli.doctor.Check;
 import dev.trivet.cli.doctor.MachineChecks;
 import dev.trivet.cli.doctor.NodeChecks;
 import dev.trivet.cli.doctor.SupportBundle;
 import dev.trivet.cli.options.ClientAction;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.ContainerFiles;
 import java.io.IOException;
@@ -81,10 +80,8 @@ public final class DoctorCommand extends ClientAction {
 
   private void writeBundle(Path file, List<Check> checks) throws IOException, InterruptedException {
     SupportBundle content = new SupportBundle(checks);
-    try (TrivetClient client = connection.connect()) {
-      if (!content.addCluster(client)) {
-        content.scrape(connection.endpoints(), connection.tlsContext());
-      }
+    if (!content.addCluster(client())) {
+      content.scrape(connection.endpoints(), connection.tlsContext());
     }
     content.write(file);
     content.errors().forEach(error -> output.hint("warning: the bundle lacks " + error));
@@ -96,10 +93,10 @@ public final class DoctorCommand extends ClientAction {
     if (output.isJson()) {
       output.message(
           Struct.newBuilder()
-              .putFields("grade", text(grade))
-              .putFields("subject", text(check.subject()))
-              .putFields("found", text(check.found()))
-              .putFields("next", text(check.next()))
+              .putFields("grade", Values.of(grade))
+              .putFields("subject", Values.of(check.subject()))
+              .putFields("found", Values.of(check.found()))
+              .putFields("next", Values.of(check.next()))
               .build());
       return;
     }
@@ -111,9 +108,5 @@ public final class DoctorCommand extends ClientAction {
     if (!check.next().isEmpty()) {
       output.line("      next: " + check.next());
     }
-  }
-
-  private static Value text(String text) {
-    return Value.newBuilder().setStringValue(text).build();
   }
 }

@@ -10,7 +10,6 @@ import dev.trivet.proto.scrub.AffectedData;
 import dev.trivet.proto.scrub.ScrubReport;
 import dev.trivet.proto.scrub.ScrubStatus;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -20,8 +19,7 @@ import picocli.CommandLine.Option;
 
 @Command(
     name = "scrub",
-    description = "Check the metadata, reference counts and extents on every node.",
-    synopsisSubcommandLabel = "COMMAND")
+    description = "Check the metadata, reference counts and extents on every node.")
 public final class ScrubCommand {
   private static final Duration POLL = Duration.ofMillis(500);
   private static final String WAIT = "Wait until no member is scrubbing.";
@@ -33,7 +31,7 @@ public final class ScrubCommand {
         "With --wait, the output and exit code are those of 'trivet scrub status'.",
         "Example: trivet scrub start --wait"
       })
-  int start(
+  void start(
       @Mixin Connection connection,
       @Mixin Output output,
       @Option(
@@ -47,7 +45,7 @@ public final class ScrubCommand {
     long bytesPerSecond = Quantities.rate("--read-rate", rate, output::hint);
     TrivetClient client = connection.client();
     ScrubStatus status = client.scrubs().start(bytesPerSecond);
-    return report(waits ? awaitEnd(client) : status, output);
+    report(waits ? awaitEnd(client) : status, output);
   }
 
   @Command(
@@ -57,13 +55,13 @@ public final class ScrubCommand {
         "-o value prints the verdict. Exits with 7 if it is INCOMPLETE, DEGRADED or DAMAGED.",
         "Example: trivet scrub status"
       })
-  int status(
+  void status(
       @Mixin Connection connection,
       @Mixin Output output,
       @Option(names = "--wait", description = WAIT) boolean waits)
       throws InterruptedException {
     TrivetClient client = connection.client();
-    return report(waits ? awaitEnd(client) : client.scrubs().status(), output);
+    report(waits ? awaitEnd(client) : client.scrubs().status(), output);
   }
 
   private static ScrubStatus awaitEnd(TrivetClient client) throws InterruptedException {
@@ -75,7 +73,7 @@ public final class ScrubCommand {
     return status;
   }
 
-  private static int report(ScrubStatus status, Output output) {
+  private static void report(ScrubStatus status, Output output) {
     output.show(
         () -> status, () -> List.of(status.getVerdict().name()), () -> print(status, output));
     String failure =
@@ -89,7 +87,6 @@ public final class ScrubCommand {
     if (!failure.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(failure);
     }
-    return 0;
   }
 
   private static void print(ScrubStatus status, Output output) {
@@ -101,7 +98,7 @@ public final class ScrubCommand {
       table.row(
           member.getMember(),
           member.getState(),
-          started == 0 ? "-" : Instant.ofEpochSecond(started / 1000),
+          started == 0 ? "-" : Output.time(started),
           member.getState() == ScrubReport.State.RUNNING
               ? member.getCheckedExtents() + "/" + member.getTotalExtents()
               : member.getCheckedExtents(),

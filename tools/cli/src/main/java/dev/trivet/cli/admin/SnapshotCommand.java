@@ -15,10 +15,8 @@ import java.time.Instant;
 import java.util.function.LongConsumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "snapshot",
@@ -26,14 +24,11 @@ import picocli.CommandLine.Spec;
       "Save, verify and restore snapshots of the key-value store.",
       "A snapshot holds keys with their history, leases, users and roles. It does not"
           + " hold blobs, volumes or S3 access keys: see 'trivet backup' and 'trivet volume snapshot'."
-    },
-    synopsisSubcommandLabel = "COMMAND")
+    })
 public final class SnapshotCommand {
   private static final String FILE = "FILE";
   private static final long REPORT_BYTES = 64 << 20;
   private static final long REPORT_ROWS = 100_000;
-
-  @Spec private CommandSpec command = CommandSpec.create();
 
   @Command(
       name = "save",
@@ -57,7 +52,7 @@ public final class SnapshotCommand {
       print(
           output,
           "saved",
-          connection.client().snapshots().save(file, every(REPORT_BYTES, "bytes saved")));
+          connection.client().snapshots().save(file, every(output, REPORT_BYTES, "bytes saved")));
       if (!output.isJson()) {
         output.hint(
             "not included: blobs, volumes and S3 access keys; 'trivet backup create' saves everything");
@@ -103,46 +98,38 @@ public final class SnapshotCommand {
           connection
               .client()
               .snapshots()
-              .restore(file, bump.count(), every(REPORT_ROWS, "rows restored")));
+              .restore(file, bump.count(), every(output, REPORT_ROWS, "rows restored")));
     } catch (IOException e) {
       throw FileErrors.naming(file, e);
     }
   }
 
   /** A line on standard error whenever a multiple of the step was passed. */
-  private LongConsumer every(long step, String what) {
+  private static LongConsumer every(Output output, long step, String what) {
     long[] next = {step};
     return done -> {
       if (done >= next[0]) {
         next[0] = done - done % step + step;
-        command.commandLine().getErr().println(done + " " + what);
-        command.commandLine().getErr().flush();
+        output.hint(done + " " + what);
       }
     };
   }
 
   private static void print(Output output, String what, SnapshotFile.About about) {
-    if (output.isValue()) {
-      output.line(Long.toString(about.head().getRevision()));
-      return;
-    }
-    if (output.isJson()) {
-      output.message(
-          SnapshotReport.newBuilder()
-              .setClusterId(about.head().getClusterId())
-              .setRevision(about.head().getRevision())
-              .setCompactedRevision(about.head().getCompactedRevision())
-              .setKeys(about.end().getKeys())
-              .setRows(about.end().getRows())
-              .setBytes(about.bytes())
-              .setTakenMillis(about.head().getTakenMillis())
-              .setUsers(about.head().getUsers())
-              .setRoles(about.head().getRoles())
-              .setIsAuthEnabled(about.end().getIsAuthEnabled())
-              .build());
-      return;
-    }
-    output.line(
+    output.result(
+        SnapshotReport.newBuilder()
+            .setClusterId(about.head().getClusterId())
+            .setRevision(about.head().getRevision())
+            .setCompactedRevision(about.head().getCompactedRevision())
+            .setKeys(about.end().getKeys())
+            .setRows(about.end().getRows())
+            .setBytes(about.bytes())
+            .setTakenMillis(about.head().getTakenMillis())
+            .setUsers(about.head().getUsers())
+            .setRoles(about.head().getRoles())
+            .setIsAuthEnabled(about.end().getIsAuthEnabled())
+            .build(),
+        Long.toString(about.head().getRevision()),
         "%s: %d keys at revision %d, %d users, %d rows, %d bytes, taken %s from cluster %s"
             .formatted(
                 what,

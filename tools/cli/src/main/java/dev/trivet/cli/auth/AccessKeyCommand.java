@@ -16,10 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code trivet access-key}. */
-@Command(
-    name = "access-key",
-    description = "Manage the credentials of the S3 API.",
-    synopsisSubcommandLabel = "COMMAND")
+@Command(name = "access-key", description = "Manage the credentials of the S3 API.")
 public final class AccessKeyCommand {
   @Command(
       name = "create",
@@ -82,10 +79,7 @@ public final class AccessKeyCommand {
     ImportAccessKeyRequest request =
         CredentialsText.read(file).setSettings(settings.request(user)).build();
     AccessKey key = connection.client().access().importAccessKey(request);
-    output.show(
-        () -> key,
-        () -> List.of(key.getAccessKeyId()),
-        () -> output.line("imported access key " + key.getAccessKeyId()));
+    output.result(key, key.getAccessKeyId(), "imported access key " + key.getAccessKeyId());
     if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
       output.hint(
           "The key was imported without --secret on the node, so anyone who can read a data directory can decrypt it.");
@@ -166,7 +160,7 @@ public final class AccessKeyCommand {
   }
 
   private static String time(long millis) {
-    return millis == 0 ? "-" : Instant.ofEpochSecond(millis / 1000).toString();
+    return millis == 0 ? "-" : Output.time(millis).toString();
   }
 
   private static String status(AccessKey key, boolean hasAuthentication, Instant now) {

@@ -11,10 +11,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-@Command(
-    name = "auth",
-    description = "Enable or disable authentication.",
-    synopsisSubcommandLabel = "COMMAND")
+@Command(name = "auth", description = "Enable or disable authentication.")
 public final class AuthCommand {
   /** From this feature level on, enabling closes what was made before. */
   private static final int CLOSING_LEVEL = 10;
@@ -52,10 +49,8 @@ public final class AuthCommand {
   void status(@Mixin Connection connection, @Mixin Output output) {
     boolean isEnabled = connection.client().access().isEnabled();
     String state = isEnabled ? "on" : "off";
-    output.show(
-        () -> AuthStatusResponse.newBuilder().setEnabled(isEnabled),
-        () -> List.of(state),
-        () -> output.line("authentication is " + state));
+    output.result(
+        AuthStatusResponse.newBuilder().setEnabled(isEnabled), state, "authentication is " + state);
   }
 
   /**

@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "role",
-    description = "Manage roles and their permissions for keys, volumes and buckets.",
-    synopsisSubcommandLabel = "COMMAND")
+    description = "Manage roles and their permissions for keys, volumes and buckets.")
 public final class RoleCommand {
   enum Kind {
     key,

@@ -14,10 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-    name = "user",
-    description = "Manage users and their roles.",
-    synopsisSubcommandLabel = "COMMAND")
+@Command(name = "user", description = "Manage users and their roles.")
 public final class UserCommand {
   @Command(
       name = "add",

@@ -7,10 +7,8 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Retention;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.repository.Verifier;
-import dev.trivet.backup.storage.Storage;
 import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.ClaimColumn;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
@@ -29,7 +27,6 @@ import dev.trivet.proto.backup.VerifyReport;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,8 +41,7 @@ import picocli.CommandLine.Parameters;
       BackupRestoreCommand.class,
       BackupDefinitionsCommand.class,
       BackupExpectCommand.class
-    },
-    synopsisSubcommandLabel = "COMMAND")
+    })
 public final class BackupCommand {
   private static final String STILL_LISTED =
       "the cluster's history may list pruned backups until the next backup: ";
@@ -60,18 +56,14 @@ public final class BackupCommand {
   void list(
       @Mixin Output output,
       @Mixin RepositoryOptions repo,
-      @Mixin S3KeyOptions accessKey,
       @Parameters(
               arity = "0..1",
               paramLabel = "ID",
               description = "The backup to look into: its ID, which may be shortened, or 'latest'.")
           @Nullable String id) {
     BackupListing listing =
-        inRepository(
-            output,
-            repo,
-            accessKey,
-            repository -> id == null ? repository.backups() : contents(repository, id));
+        repo.use(
+            output, repository -> id == null ? repository.backups() : contents(repository, id));
     if (id == null) {
       output.show(
           () -> listing,
@@ -106,10 +98,9 @@ public final class BackupCommand {
         "If --endpoints is set, the cluster's verdict learns of damage, and of a full check that passes.",
         "Example: trivet backup verify --repo /mnt/backups"
       })
-  int verify(
+  void verify(
       @Mixin Output output,
       @Mixin RepositoryOptions repo,
-      @Mixin S3KeyOptions accessKey,
       @Mixin Connection connection,
       @Option(
               names = "--quick",
@@ -133,10 +124,8 @@ public final class BackupCommand {
             ? Verifier.Mode.QUICK
             : deletesDamaged ? Verifier.Mode.DELETE_DAMAGED : Verifier.Mode.FULL;
     VerifyReport report =
-        inRepository(
+        repo.use(
             output,
-            repo,
-            accessKey,
             repository -> {
               VerifyReport result =
                   new Verifier(repository, mode)
@@ -169,7 +158,6 @@ public final class BackupCommand {
           (deletesDamaged ? "" : "run 'trivet backup verify --delete-damaged', then ")
               + "make a new backup; 'trivet backup prune ID' removes one that stays damaged");
     }
-    return 0;
   }
 
   @Command(
@@ -184,10 +172,9 @@ public final class BackupCommand {
         "while a remaining one lacks a file; the exit code is then 7.",
         "Example: trivet backup prune --repo /mnt/backups --keep-daily 7 --keep-weekly 4"
       })
-  int prune(
+  void prune(
       @Mixin Output output,
       @Mixin RepositoryOptions repo,
-      @Mixin S3KeyOptions accessKey,
       @Mixin RetentionOptions keep,
       @Mixin Connection connection,
       @Option(names = "--dry-run", description = "Only print what would be removed.")
@@ -200,10 +187,8 @@ public final class BackupCommand {
     Retention retention = keep.retention();
     Set<String> unwanted = Set.copyOf(stripped(ids));
     PruneReport report =
-        inRepository(
+        repo.use(
             output,
-            repo,
-            accessKey,
             repository -> {
               if (isDryRun) {
                 return new Pruner(repository).preview(retention, unwanted);
@@ -225,7 +210,6 @@ public final class BackupCommand {
         });
     PruneFindings.print(report, output);
     PruneFindings.requireNone(report, retention);
-    return 0;
   }
 
   private static void reportVerified(String error, Repository repository, Connection connection) {
@@ -253,14 +237,6 @@ public final class BackupCommand {
             report.getRemovedFiles(),
             ByteSize.format(report.getRemovedBytes()),
             report.getKeptIdsCount());
-  }
-
-  private static <T> T inRepository(
-      Output output, RepositoryOptions repo, S3KeyOptions accessKey, Function<Repository, T> work) {
-    try (Storage storage = repo.storage(accessKey);
-        TerminalProgress progress = new TerminalProgress(output)) {
-      return work.apply(Repository.open(storage, repo.options(progress)));
-    }
   }
 
   static String describeLeftOut(Section section) {

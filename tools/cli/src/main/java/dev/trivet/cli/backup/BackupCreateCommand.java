@@ -8,8 +8,8 @@ import dev.trivet.backup.repository.Retention;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -44,7 +44,6 @@ final class BackupCreateCommand extends ClientAction {
   private static final Duration RETRY_DELAY = Duration.ofMinutes(5);
 
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
   @Mixin private final RetentionOptions keep = new RetentionOptions();
   @Mixin private final DefinitionsOption definitions = new DefinitionsOption();
 
@@ -93,10 +92,8 @@ final class BackupCreateCommand extends ClientAction {
     BackupSchedule schedule =
         Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);
     Duration interval = Duration.ofMillis(schedule.getIntervalMillis());
-    try (TerminalProgress progress = new TerminalProgress(output)) {
-      // A command with unusable options must not announce a schedule.
-      var _ = repo.options(progress);
-    }
+    // A command with unusable options must not announce a schedule.
+    var _ = repo.options(output::hint);
     ScheduledChecks checks = new ScheduledChecks(schedule, connection, output);
     while (true) {
       long began = System.nanoTime();
@@ -127,7 +124,7 @@ final class BackupCreateCommand extends ClientAction {
 
   /** The caller closes it. */
   private Storage storage() {
-    Storage storage = repo.storage(accessKey);
+    Storage storage = repo.storage();
     if (storage instanceof DirectoryStorage) {
       ContainerFiles.requirePersistent(Path.of(storage.location()));
     }
@@ -136,7 +133,7 @@ final class BackupCreateCommand extends ClientAction {
 
   private BackupSummary backUp(Storage storage) {
     BackupSummary backup;
-    try (TerminalProgress progress = new TerminalProgress(output);
+    try (ProgressBar progress = new ProgressBar(output);
         TrivetClient client = connection.connect()) {
       backup =
           BackupTransfer.run(
@@ -146,8 +143,7 @@ final class BackupCreateCommand extends ClientAction {
               new BackupTransfer.Choices(isOffsite, mayBePlain),
               repository -> definitions.read(client, connection.endpoints(), repository));
     }
-    output.show(
-        () -> backup, () -> List.of(backup.getId()), () -> output.line(describe(backup, storage)));
+    output.result(backup, backup.getId(), describe(backup, storage));
     if (storage.isTemporary()) {
       output.hint(
           "warning: %s is in memory or in a container's own file system, and goes with it; put the repository on a disk or in S3"
@@ -166,7 +162,7 @@ final class BackupCreateCommand extends ClientAction {
   private PruneReport prune(Storage storage, Retention retention) {
     PruneReport pruned = PruneReport.getDefaultInstance();
     if (!retention.keepsAll()) {
-      try (TerminalProgress progress = new TerminalProgress(output)) {
+      try (ProgressBar progress = new ProgressBar(output)) {
         Repository repository = Repository.open(storage, repo.options(progress));
         pruned = new Pruner(repository).prune(retention, Set.of());
         BackupCommand.reportPruned(pruned, repository, connection);

@@ -1,11 +1,8 @@
 package dev.trivet.cli.backup;
 
 import dev.trivet.backup.repository.Repository;
-import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Table;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.installer.restore.SwarmSecrets;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.definitions.Definitions;
@@ -29,7 +26,6 @@ import picocli.CommandLine.Parameters;
     })
 final class BackupDefinitionsCommand extends ClientAction {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   @Parameters(
       arity = "0..1",
@@ -42,19 +38,7 @@ final class BackupDefinitionsCommand extends ClientAction {
 
   @Override
   protected void run() {
-    Definitions definitions;
-    try (Storage storage = repo.storage(accessKey);
-        TerminalProgress progress = new TerminalProgress(output)) {
-      Repository repository = Repository.open(storage, repo.options(progress));
-      BackupSummary backup =
-          BackupFinder.ofOptionalCluster(repository, connection, id)
-              .with(
-                  id,
-                  restoresWebhooks ? "webhooks" : "stacks or webhooks",
-                  each -> each.getWebhooks() > 0 || (!restoresWebhooks && each.getServices() > 0));
-      progress.note("backup " + backup.getId());
-      definitions = repository.openIndex(backup).definitions();
-    }
+    Definitions definitions = repo.use(output, this::read);
     if (restoresWebhooks) {
       restore(definitions.getWebhooksList());
       return;
@@ -72,6 +56,17 @@ final class BackupDefinitionsCommand extends ClientAction {
     if (!secrets.isEmpty()) {
       output.hint(DefinitionsOption.describeLacking(secrets));
     }
+  }
+
+  private Definitions read(Repository repository) {
+    BackupSummary backup =
+        BackupFinder.ofOptionalCluster(repository, connection, id)
+            .with(
+                id,
+                restoresWebhooks ? "webhooks" : "stacks or webhooks",
+                each -> each.getWebhooks() > 0 || (!restoresWebhooks && each.getServices() > 0));
+    repository.progress().note("backup " + backup.getId());
+    return repository.openIndex(backup).definitions();
   }
 
   /** Only their names remain. */
@@ -103,16 +98,10 @@ final class BackupDefinitionsCommand extends ClientAction {
   }
 
   private void restore(List<ExportedWebhook> webhooks) {
-    try (TrivetClient client = connection.connect()) {
-      SavedWebhooks.restore(
-          client,
-          webhooks,
-          output::hint,
-          set ->
-              output.show(
-                  () -> set,
-                  () -> List.of(set.getName()),
-                  () -> output.line("set webhook " + set.getName())));
-    }
+    SavedWebhooks.restore(
+        client(),
+        webhooks,
+        output::hint,
+        set -> output.result(set, set.getName(), "set webhook " + set.getName()));
   }
 }

@@ -10,8 +10,8 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -37,7 +37,6 @@ import picocli.CommandLine.Parameters;
     })
 final class BackupRestoreCommand extends ClientAction {
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   @Parameters(
       arity = "0..1",
@@ -79,10 +78,10 @@ final class BackupRestoreCommand extends ClientAction {
     if (files.directory() != null && newName != null) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give --as or --to, not both");
     }
-    try (Storage storage = repo.storage(accessKey)) {
+    try (Storage storage = repo.storage()) {
       Repository repository;
       RestoreReport report;
-      try (TerminalProgress progress = new TerminalProgress(output)) {
+      try (ProgressBar progress = new ProgressBar(output)) {
         repository = Repository.open(storage, repo.options(progress));
         report = hasPaths ? restorePaths(repository, target) : restore(repository, target);
       }
@@ -117,7 +116,8 @@ final class BackupRestoreCommand extends ClientAction {
 
   /** Null if the restore was cancelled. */
   private @Nullable RestoreReport restore(Repository repository, RestoreTransfer.Target target) {
-    try (TrivetClient client = connection.connect()) {
+    try {
+      TrivetClient client = client();
       BackupFinder finder = new BackupFinder(repository, client.cluster().status().getClusterId());
       BackupSummary backup = finder.toRestore(id, target);
       RestoreTransfer transfer = new RestoreTransfer(client, repository, backup, target);
@@ -183,11 +183,9 @@ final class BackupRestoreCommand extends ClientAction {
                 .withPaths(id, target, restore),
             directory);
       }
-      try (TrivetClient client = connection.connect()) {
-        BackupFinder finder =
-            new BackupFinder(repository, client.cluster().status().getClusterId());
-        return restore.intoVolume(finder.withPaths(id, target, restore), client, target.name());
-      }
+      BackupFinder finder =
+          new BackupFinder(repository, client().cluster().status().getClusterId());
+      return restore.intoVolume(finder.withPaths(id, target, restore), client(), target.name());
     }
   }
 

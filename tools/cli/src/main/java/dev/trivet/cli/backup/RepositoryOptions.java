@@ -13,6 +13,8 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Durations;
 import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.client.internal.input.TextInput;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +79,7 @@ public final class RepositoryOptions {
   private String lockWait = "";
 
   @Mixin private final SshOptions ssh = new SshOptions();
+  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   /** A storage is created before the progress of its repository, but writes only afterwards. */
   private volatile Consumer<String> notes = _ -> {};
@@ -93,8 +97,16 @@ public final class RepositoryOptions {
     keyFile = file;
   }
 
+  /** Works with the repository, and shows the progress meanwhile. */
+  <T> T use(Output output, Function<Repository, T> work) {
+    try (Storage storage = storage();
+        ProgressBar progress = new ProgressBar(output)) {
+      return work.apply(Repository.open(storage, options(progress)));
+    }
+  }
+
   /** The caller closes it. */
-  public Storage storage(S3KeyOptions accessKey) {
+  public Storage storage() {
     String text = location.strip();
     if (SftpLocation.isUrl(text)) {
       return new SftpStorage(
@@ -159,7 +171,7 @@ public final class RepositoryOptions {
   }
 
   /** Passes these options on to a command that runs on another machine. */
-  public ServiceCommand forService(S3KeyOptions accessKey, List<String> command) {
+  public ServiceCommand forService(List<String> command) {
     String text = location.strip();
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(

@@ -6,6 +6,7 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
@@ -66,7 +67,7 @@ final class ScheduledChecks {
       return;
     }
     String error;
-    try (TerminalProgress progress = new TerminalProgress(output)) {
+    try (ProgressBar progress = new ProgressBar(output)) {
       error =
           ScheduleReport.errorOf(
               new Verifier(Repository.open(storage, repo.options(progress)), Verifier.Mode.FULL)

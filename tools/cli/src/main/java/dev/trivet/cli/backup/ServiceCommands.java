@@ -2,8 +2,8 @@ package dev.trivet.cli.backup;
 
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.proto.standby.FollowerReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Builds the command lines of a repository's services. It opens the repository first, so that a
  * mistake shows at once and not in a service's log.
  */
-public record ServiceCommands(RepositoryOptions repo, S3KeyOptions accessKey, Output output) {
+public record ServiceCommands(RepositoryOptions repo, Output output) {
   /**
    * Creates the repository if there is none.
    *
@@ -34,16 +34,16 @@ public record ServiceCommands(RepositoryOptions repo, S3KeyOptions accessKey, Ou
     if (defaultKey == null) {
       words.add("--no-encryption");
     }
-    var _ = repo.forService(accessKey, words); // It rejects a directory, which must not be created.
-    try (Storage storage = repo.storage(accessKey);
-        TerminalProgress progress = new TerminalProgress(output)) {
+    var _ = repo.forService(words); // It rejects a directory, which must not be created.
+    try (Storage storage = repo.storage();
+        ProgressBar progress = new ProgressBar(output)) {
       if (defaultKey != null && !repo.hasKey() && !Repository.isPlainIn(storage, progress)) {
         repo.useKeyFile(defaultKey.get());
       }
       // The lock shows that the credentials may write and delete.
       Repository.openOrCreate(storage, repo.options(progress)).lockShared().close();
     }
-    ServiceCommand command = repo.forService(accessKey, words);
+    ServiceCommand command = repo.forService(words);
     if (keep.retention().keepsAll()) {
       output.hint("warning: without a --keep option, no backup is ever removed");
     }
@@ -62,13 +62,8 @@ public record ServiceCommands(RepositoryOptions repo, S3KeyOptions accessKey, Ou
     if (!follow.source().isEmpty()) {
       words.add("--source-cluster=" + follow.source());
     }
-    ServiceCommand command = repo.forService(accessKey, words);
-    try (Storage storage = repo.storage(accessKey);
-        TerminalProgress progress = new TerminalProgress(output)) {
-      var _ =
-          FollowedBackups.find(
-              Repository.open(storage, repo.options(progress)).backups(), follow.source());
-    }
+    ServiceCommand command = repo.forService(words);
+    var _ = FollowedBackups.find(repo.use(output, Repository::backups), follow.source());
     return command;
   }
 }

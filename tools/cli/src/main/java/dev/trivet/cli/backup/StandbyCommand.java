@@ -13,7 +13,6 @@ import dev.trivet.proto.standby.Promotion;
 import dev.trivet.proto.standby.StandbyStatus;
 import dev.trivet.proto.standby.StandbyStatus.Phase;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -24,8 +23,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "standby",
     description = "Keep a second cluster ready from the backups, and promote it.",
-    subcommands = StandbyFollowCommand.class,
-    synopsisSubcommandLabel = "COMMAND")
+    subcommands = StandbyFollowCommand.class)
 public final class StandbyCommand {
   @Command(
       name = "status",
@@ -92,7 +90,8 @@ public final class StandbyCommand {
     if (status.getPhase() == Phase.PROMOTED) {
       lines.add(
           "promoted at %s, with %s of cluster %s"
-              .formatted(time(status.getPromotedMillis()), held, status.getSourceClusterId()));
+              .formatted(
+                  Output.time(status.getPromotedMillis()), held, status.getSourceClusterId()));
       if (!pending.isEmpty()) {
         lines.add(
             "the newer backup " + pending + " had not arrived completely, and was not applied");
@@ -110,7 +109,7 @@ public final class StandbyCommand {
                   lag.toHours(),
                   lag.toMinutesPart(),
                   lag.toSecondsPart(),
-                  time(status.getAppliedMillis())));
+                  Output.time(status.getAppliedMillis())));
     }
     if (!pending.isEmpty()) {
       lines.add("unfinished update: backup " + pending);
@@ -121,15 +120,11 @@ public final class StandbyCommand {
           "repository: "
               + follower.getLocation()
               + ", last checked at "
-              + time(follower.getReportedMillis()));
+              + Output.time(follower.getReportedMillis()));
     }
     if (!follower.getError().isEmpty()) {
       lines.add("last update FAILED: " + follower.getError());
     }
     return lines;
-  }
-
-  private static Instant time(long millis) {
-    return Instant.ofEpochSecond(millis / 1000);
   }
 }

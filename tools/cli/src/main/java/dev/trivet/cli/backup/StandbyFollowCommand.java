@@ -6,7 +6,7 @@ import dev.trivet.backup.standby.StandbyClient;
 import dev.trivet.backup.standby.StandbyUpdate;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
-import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -40,7 +40,6 @@ final class StandbyFollowCommand extends ClientAction {
   private static final Duration HEARTBEAT = Duration.ofMinutes(1);
 
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
   @Mixin private final FollowOptions follow = new FollowOptions();
 
   @Option(names = "--once", description = "Apply the newest backup, and exit.")
@@ -99,7 +98,7 @@ final class StandbyFollowCommand extends ClientAction {
       throw ErrorCode.STANDBY_REFUSED.exception(
           "this cluster was promoted, and follows no repository any more");
     }
-    try (Storage storage = repo.storage(accessKey);
+    try (Storage storage = repo.storage();
         var _ = Workers.every(HEARTBEAT, "standby-report", () -> report(standby, _ -> {}))) {
       synchronized (this) {
         report.setLocation(FileErrors.shortLine(storage.location()));
@@ -115,7 +114,7 @@ final class StandbyFollowCommand extends ClientAction {
   private void update(TrivetClient client, Storage storage, StandbyStatus status) {
     FollowedBackups backups;
     UpdateReport result = UpdateReport.newBuilder().setBackupId(status.getBackupId()).build();
-    try (TerminalProgress progress = new TerminalProgress(output)) {
+    try (ProgressBar progress = new ProgressBar(output)) {
       Repository repository = Repository.open(storage, repo.options(progress));
       backups =
           FollowedBackups.find(
@@ -146,15 +145,13 @@ final class StandbyFollowCommand extends ClientAction {
   }
 
   private void print(UpdateReport result) {
-    output.show(
-        () -> result,
-        () -> List.of(result.getBackupId()),
-        () ->
-            output.line(
-                result.getIsApplied()
-                    ? "applied backup %s; sent %s"
-                        .formatted(result.getBackupId(), ByteSize.format(result.getSentBytes()))
-                    : "the standby has backup " + result.getBackupId() + " already"));
+    output.result(
+        result,
+        result.getBackupId(),
+        result.getIsApplied()
+            ? "applied backup %s; sent %s"
+                .formatted(result.getBackupId(), ByteSize.format(result.getSentBytes()))
+            : "the standby has backup " + result.getBackupId() + " already");
     if (result.getUnusableAccessKeys() > 0) {
       output.hint(
           "warning: %d access keys do not work here; start the nodes with --access-key-secret and the primary's secret file"

@@ -1,9 +1,9 @@
 package dev.trivet.cli.coordination;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
-import dev.trivet.cli.options.Connection;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.options.Termination;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Watch;
@@ -14,7 +14,6 @@ import dev.trivet.proto.etcd.KeyValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import picocli.CommandLine.Command;
@@ -35,11 +34,9 @@ import picocli.CommandLine.Spec;
       "Exits with 7 if --wait expires, 1 if leadership is lost, and 3 if --show finds no leader.",
       "Example: trivet elect primary \"$HOSTNAME\" -- ./primary.sh"
     })
-public final class ElectCommand implements Callable<Integer> {
+public final class ElectCommand extends ClientCall {
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final QueueOptions turn = new QueueOptions();
 
   @Parameters(paramLabel = "NAME", index = "0", description = "The election.")
@@ -69,7 +66,7 @@ public final class ElectCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     tellCommand(spec.commandLine().getParseResult());
-    Election election = new Election(connection.client(), name, turn.ttl());
+    Election election = new Election(client(), name, turn.ttl());
     if (isShowing) {
       print(
           election
@@ -136,18 +133,9 @@ public final class ElectCommand implements Callable<Integer> {
     String key = Output.text(leader.getKey());
     String said = Output.text(leader.getValue());
     String token = Long.toString(leader.getCreateRevision());
-    output.show(
-        () ->
-            Struct.newBuilder()
-                .putFields("key", text(key))
-                .putFields("value", text(said))
-                .putFields("token", text(token))
-                .build(),
-        () -> List.of(said),
-        () -> output.line(key + "\t" + said + "\ttoken " + token));
-  }
-
-  private static Value text(String text) {
-    return Value.newBuilder().setStringValue(text).build();
+    output.result(
+        Structs.of("key", Values.of(key), "value", Values.of(said), "token", Values.of(token)),
+        said,
+        key + "\t" + said + "\ttoken " + token);
   }
 }

@@ -20,10 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(
-    name = "lease",
-    description = "Grant, renew and revoke leases. Lease IDs are hexadecimal.",
-    synopsisSubcommandLabel = "COMMAND")
+@Command(name = "lease", description = "Grant, renew and revoke leases. Lease IDs are hexadecimal.")
 public final class LeaseCommand {
   private static final String ID = "ID";
 
@@ -51,10 +48,7 @@ public final class LeaseCommand {
     LeaseGrantResponse granted =
         Blocking.on(connection.client().leases().grantAsync(seconds, LeaseIds.parse(id)));
     String text = LeaseIds.text(granted.getID());
-    output.show(
-        () -> granted,
-        () -> List.of(text),
-        () -> output.line("lease %s, TTL %d s".formatted(text, granted.getTTL())));
+    output.result(granted, text, "lease %s, TTL %d s".formatted(text, granted.getTTL()));
   }
 
   @Command(

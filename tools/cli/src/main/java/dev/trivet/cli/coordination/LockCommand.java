@@ -1,8 +1,8 @@
 package dev.trivet.cli.coordination;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
-import dev.trivet.cli.options.Connection;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -11,7 +11,6 @@ import dev.trivet.locks.Lock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,9 +27,7 @@ import picocli.CommandLine.Parameters;
       "Exits with 7 if --wait expires and 1 if the lock is lost. -o value prints the token.",
       "Example: trivet lock nightly -- ./backup.sh"
     })
-public final class LockCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+public final class LockCommand extends ClientCall {
   @Mixin private final QueueOptions turn = new QueueOptions();
 
   @Parameters(paramLabel = "NAME", index = "0", description = "The lock.")
@@ -45,16 +42,18 @@ public final class LockCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    try (TrivetClient client = connection.connect();
-        RunUnderLock runUnderLock = RunUnderLock.begin(output)) {
+    TrivetClient client = client();
+    try (RunUnderLock runUnderLock = RunUnderLock.begin(output)) {
       Held held = acquire(client, runUnderLock);
       if (!command.isEmpty()) {
         return runUnderLock.run(command, held.token(), held.key(), held.lost());
       }
-      output.show(
-          () -> about(held),
-          () -> List.of(Long.toString(held.token())),
-          () -> output.line(Output.text(held.key()) + "\ttoken " + held.token()));
+      String key = Output.text(held.key());
+      String token = Long.toString(held.token());
+      output.result(
+          Structs.of("key", Values.of(key), "token", Values.of(token)),
+          token,
+          key + "\ttoken " + token);
       throw runUnderLock.hold(held.lost());
     }
   }
@@ -68,12 +67,5 @@ public final class LockCommand implements Callable<Integer> {
       throw ErrorCode.CHECK_FAILED.exception(
           "lock '%s' was not acquired within %d s".formatted(name, wait.toSeconds()), e);
     }
-  }
-
-  private static Struct about(Held held) {
-    return Struct.newBuilder()
-        .putFields("key", Value.newBuilder().setStringValue(Output.text(held.key())).build())
-        .putFields("token", Value.newBuilder().setStringValue(Long.toString(held.token())).build())
-        .build();
   }
 }

@@ -1,8 +1,8 @@
 package dev.trivet.cli.doctor;
 
 import dev.trivet.client.TrivetClient;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.parallel.Background;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import java.util.ArrayList;
@@ -11,11 +11,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.function.Function;
 
 /** Checks of each node, queried individually. */
@@ -32,36 +27,28 @@ public final class NodeChecks {
    *
    * @param connect creates a client for one endpoint
    */
-  public static List<Check> of(List<String> endpoints, Function<String, TrivetClient> connect)
-      throws InterruptedException {
+  public static List<Check> of(List<String> endpoints, Function<String, TrivetClient> connect) {
     List<Check> checks = new ArrayList<>();
     List<Check> ofClusters = new ArrayList<>();
     Set<String> clusters = new HashSet<>();
     Set<String> versions = new HashSet<>();
     Map<String, ClusterStatusResponse> bestViews = new LinkedHashMap<>();
-    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Callable<Answer>> requests = new ArrayList<>();
-      for (String endpoint : endpoints) {
-        requests.add(() -> ask(endpoint, connect));
-      }
-      List<Future<Answer>> responses = executor.invokeAll(requests);
-      for (int i = 0; i < responses.size(); i++) {
-        Answer response = responses.get(i).get();
-        checks.addAll(response.checks);
-        if (response.isGiven()) {
-          if (clusters.add(response.status.getClusterId())) {
-            try (TrivetClient client = connect.apply(endpoints.get(i))) {
-              ofClusters.addAll(ClusterChecks.of(response.status, client));
-            }
+    List<Background<Answer>> responses =
+        endpoints.stream().map(endpoint -> Background.start(() -> ask(endpoint, connect))).toList();
+    for (int i = 0; i < responses.size(); i++) {
+      Answer response = responses.get(i).await();
+      checks.addAll(response.checks);
+      if (response.isGiven()) {
+        if (clusters.add(response.status.getClusterId())) {
+          try (TrivetClient client = connect.apply(endpoints.get(i))) {
+            ofClusters.addAll(ClusterChecks.of(response.status, client));
           }
-          versions.add(response.status.getVersion());
-          bestViews.merge(
-              response.status.getClusterId(), response.status, VerdictChecks::betterView);
         }
+        versions.add(response.status.getVersion());
+        bestViews.merge(response.status.getClusterId(), response.status, VerdictChecks::betterView);
       }
-    } catch (ExecutionException e) {
-      throw ErrorCode.INTERNAL.exception("a check failed unexpectedly: " + e.getCause(), e);
     }
+
     bestViews.values().forEach(status -> checks.addAll(VerdictChecks.of(status)));
     checks.addAll(ofClusters);
     if (clusters.size() > 1) {
@@ -105,12 +92,7 @@ public final class NodeChecks {
     long reachable = status.getMembersList().stream().filter(MemberStatus::getIsReachable).count();
     String found =
         "%s, version %s, %s; reaches %d of %d members"
-            .formatted(
-                name,
-                status.getVersion().isEmpty() ? "not reported" : status.getVersion(),
-                role,
-                reachable,
-                status.getMembersCount());
+            .formatted(name, status.getVersion(), role, reachable, status.getMembersCount());
     if (status.getLeader().isEmpty()) {
       return Check.fail(subject, found + "; has no leader", "start a majority of the nodes");
     }
@@ -122,9 +104,7 @@ public final class NodeChecks {
   private static Check clock(
       String subject, ClusterStatusResponse status, long before, long after) {
     String clock = subject + " clock";
-    if (status.getClockMillis() == 0) {
-      return Check.warn(clock, "the node does not report its time", "update the node");
-    }
+
     long middle = before + (after - before) / 2;
     long difference = status.getClockMillis() - middle;
     String found =

@@ -14,13 +14,6 @@ final class VerdictChecks {
 
   /** The summary, and then each finding that it leaves out. */
   static List<Check> of(ClusterStatusResponse status) {
-    if (!status.hasVerdict()) {
-      return List.of(
-          Check.warn(
-              SUBJECT,
-              "none, because " + status.getAnsweringMember() + " runs a version before 0.3",
-              "update the nodes; until then, see 'trivet cluster status' and 'trivet scrub status'"));
-    }
     Verdict verdict = status.getVerdict();
     String summary = verdict.getSummary();
     String next = verdict.getFindingsCount() == 0 ? "" : verdict.getFindings(0).getNextStep();
@@ -39,9 +32,9 @@ final class VerdictChecks {
     return checks;
   }
 
-  /** Of two nodes' views of one cluster, prefers one with a verdict, and then one with a quorum. */
+  /** Of two nodes' views of one cluster, prefers one with a quorum. */
   static ClusterStatusResponse betterView(ClusterStatusResponse one, ClusterStatusResponse other) {
-    return one.getVerdict().getHasQuorum() || !other.hasVerdict() ? one : other;
+    return one.getVerdict().getHasQuorum() ? one : other;
   }
 
   private static Check.Grade grade(Verdict.Level level) {

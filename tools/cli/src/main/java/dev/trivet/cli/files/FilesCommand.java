@@ -31,8 +31,7 @@ import picocli.CommandLine.Parameters;
       FilesDuCommand.class,
       FilesCpCommand.class,
       FilesHistoryCommand.class
-    },
-    synopsisSubcommandLabel = "COMMAND")
+    })
 public final class FilesCommand {
   @Command(
       name = "cat",
@@ -104,10 +103,10 @@ public final class FilesCommand {
                 removal);
           }
         });
-    output.show(
-        () -> TransferSummary.newBuilder().setDeleted(removal.count),
-        () -> List.of(Long.toString(removal.count)),
-        () -> output.line("removed " + entries(removal.count)));
+    output.result(
+        TransferSummary.newBuilder().setDeleted(removal.count),
+        Long.toString(removal.count),
+        "removed " + entries(removal.count));
   }
 
   static String entries(long count) {

@@ -96,7 +96,7 @@ final class FilesCpCommand extends ClientAction {
     if (!FileAddress.isRemote(target)) {
       ContainerFiles.requirePersistent(Path.of(target));
     }
-    try (ProgressBar progress = ProgressBar.onTerminal()) {
+    try (ProgressBar progress = new ProgressBar(output)) {
       OpenVolumes.use(connection, backups, volumes -> copyAll(volumes, sources, target, progress));
     }
     if (skipped > 0) {
@@ -106,16 +106,14 @@ final class FilesCpCommand extends ClientAction {
           "'trivet volume export' and 'trivet volume import' also copy pipes and devices");
     }
     TransferSummary summary = copied.build();
-    output.show(
-        () -> summary,
-        () -> List.of(Long.toString(summary.getCopied())),
-        () ->
-            output.line(
-                "copied "
-                    + FilesCommand.entries(summary.getCopied())
-                    + " with "
-                    + summary.getCopiedBytes()
-                    + " bytes"));
+    output.result(
+        summary,
+        Long.toString(summary.getCopied()),
+        "copied "
+            + FilesCommand.entries(summary.getCopied())
+            + " with "
+            + summary.getCopiedBytes()
+            + " bytes");
   }
 
   private void copyAll(
@@ -205,10 +203,7 @@ final class FilesCpCommand extends ClientAction {
           public void leftOut(TreeEntry entry) {
             skipped++;
             String path = FileNames.printable(FoundFile.pathOf(source.path(), entry));
-            progress.print(
-                () ->
-                    output.hint(
-                        "warning: skipped " + path + ", which is a socket, a pipe or a device"));
+            progress.note("warning: skipped " + path + ", which is a socket, a pipe or a device");
           }
         };
     Function<ByteString, Path> linkTargets =

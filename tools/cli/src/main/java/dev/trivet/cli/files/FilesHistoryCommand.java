@@ -4,6 +4,7 @@ import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
@@ -17,7 +18,6 @@ import dev.trivet.tree.FileSession;
 import dev.trivet.tree.SessionTree;
 import dev.trivet.tree.TreeFile;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -202,8 +202,8 @@ final class FilesHistoryCommand extends ClientAction {
           () -> List.of(each.getAddress()),
           () ->
               table.row(
-                  each.getLastSeenMillis() == 0 ? "now" : seconds(each.getLastSeenMillis()),
-                  seconds(each.getFile().getModifiedMillis()),
+                  each.getLastSeenMillis() == 0 ? "now" : Output.time(each.getLastSeenMillis()),
+                  Output.time(each.getFile().getModifiedMillis()),
                   ByteSize.format(each.getFile().getSizeBytes()),
                   each.getClusterId().isEmpty() ? "-" : each.getClusterId(),
                   each.getAddress()));
@@ -211,9 +211,5 @@ final class FilesHistoryCommand extends ClientAction {
     if (!sorted.isEmpty() && !output.isJson() && !output.isValue()) {
       table.print(output);
     }
-  }
-
-  private static Instant seconds(long millis) {
-    return Instant.ofEpochSecond(Math.floorDiv(millis, 1000));
   }
 }

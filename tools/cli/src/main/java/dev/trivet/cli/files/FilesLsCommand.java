@@ -2,6 +2,7 @@ package dev.trivet.cli.files;
 
 import com.google.common.base.CharMatcher;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;
@@ -15,7 +16,6 @@ import dev.trivet.tree.TreeEntry;
 import dev.trivet.tree.TreeFile;
 import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.PatternSyntaxException;
@@ -141,7 +141,7 @@ final class FilesLsCommand extends ClientAction {
         file.getMode(),
         Integer.toUnsignedString(file.getUid()) + ":" + Integer.toUnsignedString(file.getGid()),
         ByteSize.format(file.getSizeBytes()),
-        Instant.ofEpochSecond(Math.floorDiv(file.getModifiedMillis(), 1000)),
+        Output.time(file.getModifiedMillis()),
         FileNames.printable(name));
     if (++rows % PAGE_ROWS == 0) {
       table.flush(output);

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.io.Closer;
 import dev.trivet.backup.BackupFiles;
-import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.Connection;
@@ -94,9 +93,9 @@ final class OpenVolumes implements Closeable {
   /** Null if the command has none. */
   @Nullable Repository repository() {
     if (repository == null && backups.repo.isGiven()) {
-      Storage storage = backups.repo.storage(backups.accessKey);
+      Storage storage = backups.repo.storage();
       closer.register(storage::close);
-      repository = Repository.open(storage, backups.repo.options(new Notes()));
+      repository = Repository.open(storage, backups.repo.options(backups::note));
     }
     return repository;
   }
@@ -194,19 +193,5 @@ final class OpenVolumes implements Closeable {
   @Override
   public void close() throws IOException {
     closer.close();
-  }
-
-  /** A copy shows its own progress. */
-  private final class Notes implements Progress {
-    @Override
-    public void expect(long bytes) {}
-
-    @Override
-    public void advance(long bytes) {}
-
-    @Override
-    public void note(String text) {
-      backups.note(text);
-    }
   }
 }

@@ -1,7 +1,6 @@
 package dev.trivet.cli.files;
 
 import dev.trivet.cli.backup.RepositoryOptions;
-import dev.trivet.cli.options.S3KeyOptions;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -9,7 +8,6 @@ import picocli.CommandLine.Spec;
 /** The options that locate the backups which a command may read. */
 final class SourceOptions {
   @Mixin final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin final S3KeyOptions accessKey = new S3KeyOptions();
 
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();

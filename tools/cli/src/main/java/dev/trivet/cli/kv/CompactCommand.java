@@ -2,7 +2,6 @@ package dev.trivet.cli.kv;
 
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.proto.etcd.CompactionResponse;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -25,9 +24,6 @@ public final class CompactCommand extends ClientAction {
   @Override
   protected void run() {
     CompactionResponse done = client().keys().compact(revision, isPhysical);
-    output.show(
-        () -> done,
-        () -> List.of(Long.toString(revision)),
-        () -> output.line("compacted up to revision " + revision));
+    output.result(done, Long.toString(revision), "compacted up to revision " + revision);
   }
 }

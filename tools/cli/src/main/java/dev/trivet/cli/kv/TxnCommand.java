@@ -2,7 +2,7 @@ package dev.trivet.cli.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
@@ -13,9 +13,7 @@ import dev.trivet.proto.etcd.TxnResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -32,11 +30,8 @@ import picocli.CommandLine.Option;
       "Exits with 3 if a comparison is false, after running the --else operations.",
       "Example: trivet txn --when 'create(\"a\") = \"0\"' --then 'put a 1' --else 'get a'"
     })
-public final class TxnCommand implements Callable<Integer> {
+public final class TxnCommand extends ClientCall {
   private static final int LARGEST_BYTES = 4 << 20;
-
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
 
   @Option(names = "--when", paramLabel = "COMPARE", description = "A comparison; may be repeated.")
   private List<String> compares = List.of();
@@ -61,7 +56,7 @@ public final class TxnCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     TxnRequest request = request();
-    TxnResponse done = connection.client().keys().txn(request);
+    TxnResponse done = client().keys().txn(request);
     List<String> rows = rows(done);
     output.show(
         () -> done,

@@ -4,7 +4,6 @@ import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.KeyOptions;
 import dev.trivet.cli.options.Termination;
 import dev.trivet.cli.output.Output;
-import dev.trivet.client.TrivetClient;
 import dev.trivet.client.Watch;
 import dev.trivet.proto.etcd.Event;
 import dev.trivet.proto.etcd.WatchCreateRequest;
@@ -60,9 +59,9 @@ public final class WatchCommand extends ClientAction {
   protected void run() throws InterruptedException {
     CompletableFuture<Void> enough = new CompletableFuture<>();
     AtomicLong seen = new AtomicLong();
-    try (TrivetClient client = connection.connect();
-        Watch watch =
-            client.watch(
+    try (Watch watch =
+        client()
+            .watch(
                 request(),
                 Termination.orFail(
                     enough,

@@ -18,7 +18,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "blob",
     description = "Store and fetch blobs: objects of any size, named BUCKET/KEY.",
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       BlobCpCommand.class,
       BlobPresignCommand.class,

@@ -1,7 +1,6 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.cli.output.StandardOutput;
 import dev.trivet.client.TrivetClient;
@@ -19,9 +18,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,13 +35,11 @@ import picocli.CommandLine.Parameters;
       "with 'trivet:' or '-' as ./NAME. Repeat an interrupted upload of a file to resume it.",
       "Example: trivet blob cp --create-bucket photo.jpg trivet:photos/2026/"
     })
-final class BlobCpCommand implements Callable<Integer> {
+final class BlobCpCommand extends ClientCall {
   private static final String STANDARD = "-";
   private static final Set<String> STANDARD_OUTPUT =
       Set.of(STANDARD, "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1");
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final PartSizeOption partSize = new PartSizeOption();
 
   @Parameters(paramLabel = "SRC", index = "0", description = "The source.")
@@ -71,7 +66,7 @@ final class BlobCpCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     boolean isUpload = BlobAddress.isUpload(source, destination);
     long partBytes = partSize.bytes(output);
-    TrivetClient client = connection.client();
+    TrivetClient client = client();
     if (isRecursive) {
       TreeTransfer.Options options =
           new TreeTransfer.Options(false, false, false, createsBucket, contentType, partBytes);
@@ -129,9 +124,9 @@ final class BlobCpCommand implements Callable<Integer> {
   }
 
   /** A pipe or a device is opened once: opening it again would give only what is left in it. */
-  private static Manifest put(FileUpload upload, Path file) throws IOException {
+  private Manifest put(FileUpload upload, Path file) throws IOException {
     if (Files.isRegularFile(file)) {
-      try (ProgressBar progress = ProgressBar.onTerminal()) {
+      try (ProgressBar progress = new ProgressBar(output)) {
         progress.expect(Files.size(file));
         return upload.put(file, progress::counting);
       }
@@ -170,7 +165,7 @@ final class BlobCpCommand implements Callable<Integer> {
       }
     }
     Manifest manifest;
-    try (ProgressBar progress = ProgressBar.onTerminal()) {
+    try (ProgressBar progress = new ProgressBar(output)) {
       if (progress.isShown()) {
         progress.expect(client.blobs().head(blob.bucket(), blob.key()).getSizeBytes());
       }
@@ -197,13 +192,10 @@ final class BlobCpCommand implements Callable<Integer> {
         hasSha256
             ? HexFormat.of().formatHex(manifest.getSha256().toByteArray())
             : manifest.getEtag();
-    output.show(
-        () -> manifest,
-        () -> List.of(digest),
-        () ->
-            output.line(
-                "%s: %d bytes, %s %s"
-                    .formatted(
-                        what, manifest.getSizeBytes(), hasSha256 ? "sha256" : "etag", digest)));
+    output.result(
+        manifest,
+        digest,
+        "%s: %d bytes, %s %s"
+            .formatted(what, manifest.getSizeBytes(), hasSha256 ? "sha256" : "etag", digest));
   }
 }

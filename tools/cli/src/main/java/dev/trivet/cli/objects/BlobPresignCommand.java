@@ -1,7 +1,7 @@
 package dev.trivet.cli.objects;
 
-import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
@@ -9,7 +9,6 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.s3client.S3Endpoint;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -77,10 +76,7 @@ final class BlobPresignCommand implements Callable<Integer> {
                 address.bucket() + "/" + address.key(),
                 Instant.now(),
                 validity);
-    output.show(
-        () -> Struct.newBuilder().putFields("url", Value.newBuilder().setStringValue(url).build()),
-        () -> List.of(url),
-        () -> output.line(url));
+    output.result(Structs.of("url", Values.of(url)), url, url);
     return 0;
   }
 }

@@ -1,7 +1,6 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.blobs.Conditions;
@@ -10,9 +9,7 @@ import dev.trivet.proto.blobs.DeletedObject;
 import dev.trivet.proto.blobs.Deletion;
 import dev.trivet.proto.cli.TransferSummary;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,9 +20,7 @@ import picocli.CommandLine.Parameters;
       "With -r, photos/2026 means the keys that start with '2026/', and photos the entire bucket.",
       "Example: trivet blob rm photos/2026/photo.jpg"
     })
-final class BlobRmCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BlobRmCommand extends ClientCall {
 
   @Parameters(paramLabel = "BUCKET/KEY", description = "The blob, or with -r the prefix.")
   private String place = "";
@@ -63,7 +58,7 @@ final class BlobRmCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception("--versions, --uploads and --dry-run need -r");
     }
     BlobAddress blob = BlobAddress.parseWithKey(place);
-    TrivetClient client = connection.client();
+    TrivetClient client = client();
     if (versionId.isEmpty()) {
       client.blobs().delete(blob.bucket(), blob.key());
     } else {
@@ -93,18 +88,15 @@ final class BlobRmCommand implements Callable<Integer> {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "-r takes either --versions or --uploads, and no --version-id");
     }
-    TransferSummary done;
-    try (TrivetClient client = connection.connect()) {
-      PrefixRemoval removal = new PrefixRemoval(client.blobs(), output, prefix, isDryRun);
-      if (onlyUploads) {
-        removal.abortUploads();
-      } else if (withVersions) {
-        removal.destroyVersions();
-      } else {
-        removal.deleteCurrent();
-      }
-      done = removal.summary();
+    PrefixRemoval removal = new PrefixRemoval(client().blobs(), output, prefix, isDryRun);
+    if (onlyUploads) {
+      removal.abortUploads();
+    } else if (withVersions) {
+      removal.destroyVersions();
+    } else {
+      removal.deleteCurrent();
     }
+    TransferSummary done = removal.summary();
     if (done.getDeleted() + done.getFailed() == 0 && !prefix.key().isEmpty() && !onlyUploads) {
       throw ErrorCode.OBJECT_NOT_FOUND.exception("no blobs under " + prefix);
     }

@@ -1,9 +1,7 @@
 package dev.trivet.cli.objects;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientCall;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,9 +16,7 @@ import picocli.CommandLine.Parameters;
       "command after the rest is copied. No key is written outside the directory.",
       "Example: trivet blob sync --delete ./site trivet:www/site"
     })
-final class BlobSyncCommand implements Callable<Integer> {
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
+final class BlobSyncCommand extends ClientCall {
   @Mixin private final PartSizeOption partSize = new PartSizeOption();
 
   @Parameters(paramLabel = "SRC", index = "0", description = "The source.")
@@ -43,6 +39,6 @@ final class BlobSyncCommand implements Callable<Integer> {
     TreeTransfer.Options options =
         new TreeTransfer.Options(
             true, deletes, isDryRun, createsBucket, /* contentType= */ "", partSize.bytes(output));
-    return TreeTransfer.run(connection.client().blobs(), output, options, source, destination);
+    return TreeTransfer.run(client().blobs(), output, options, source, destination);
   }
 }

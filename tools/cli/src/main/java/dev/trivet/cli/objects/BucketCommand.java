@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "bucket",
     description = "Manage buckets, and import them from another S3 server.",
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       BlobUpdateCommand.AsBucketUpdate.class,
       BucketRmCommand.class,

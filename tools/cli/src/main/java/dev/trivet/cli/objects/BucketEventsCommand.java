@@ -17,10 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code trivet bucket events}. */
-@Command(
-    name = "events",
-    description = "Send a bucket's changes to a webhook.",
-    synopsisSubcommandLabel = "COMMAND")
+@Command(name = "events", description = "Send a bucket's changes to a webhook.")
 final class BucketEventsCommand {
   @Command(
       name = "add",

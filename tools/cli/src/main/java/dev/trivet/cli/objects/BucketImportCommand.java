@@ -2,14 +2,14 @@ package dev.trivet.cli.objects;
 
 import dev.trivet.backup.format.Retries;
 import dev.trivet.backup.storage.S3Transport;
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.options.S3KeyOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.cli.ImportSummary;
 import dev.trivet.s3client.S3Endpoint;
 import dev.trivet.s3import.BucketImport;
@@ -18,13 +18,9 @@ import dev.trivet.s3import.ImportReport;
 import dev.trivet.s3import.S3Source;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -39,14 +35,12 @@ import picocli.CommandLine.Parameters;
       "copy what has changed. The exit code is 1 if anything failed.",
       "Example: trivet bucket import https://minio.example.com:9000 photos logs"
     })
-final class BucketImportCommand implements Callable<Integer> {
+final class BucketImportCommand extends ClientCall {
   private static final int MAX_PARALLEL = 32;
   private static final int MIN_PAGE_SIZE = 10;
   private static final int MAX_PAGE_SIZE = 1_000;
-  private static final long STATUS_SECONDS = 10;
+  private static final Duration STATUS_INTERVAL = Duration.ofSeconds(10);
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   @Parameters(
@@ -152,7 +146,7 @@ final class BucketImportCommand implements Callable<Integer> {
       long failed = 0;
       for (String bucket : all) {
         ImportSummary done = importBucket(source, bucket, client.blobs(), options);
-        output.show(() -> done, () -> List.of(done.getBucket()), () -> output.line(counts(done)));
+        output.result(done, done.getBucket(), counts(done));
         printNotes(done);
         failed += done.getFailed();
       }
@@ -177,20 +171,16 @@ final class BucketImportCommand implements Callable<Integer> {
 
   private ImportSummary importBucket(
       S3Source source, String bucket, Blobs blobs, ImportOptions options) {
-    try (ProgressBar progress = ProgressBar.onTerminal();
-        ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(
-                Thread.ofVirtual().name("import-status").factory())) {
-      Consumer<String> messages = text -> progress.print(() -> output.hint(text));
+    try (ProgressBar progress = new ProgressBar(output)) {
+
       ImportReport report =
-          new ImportReport(newName.isEmpty() ? bucket : newName, messages, progress::counting);
-      var _ =
-          timer.scheduleWithFixedDelay(
-              () -> messages.accept(status(report) + " so far"),
-              STATUS_SECONDS,
-              STATUS_SECONDS,
-              TimeUnit.SECONDS);
-      BucketImport.run(source, bucket, blobs, options, report);
+          new ImportReport(
+              newName.isEmpty() ? bucket : newName, progress::note, progress::counting);
+      try (var _ =
+          Workers.every(
+              STATUS_INTERVAL, "import-status", () -> progress.note(status(report) + " so far"))) {
+        BucketImport.run(source, bucket, blobs, options, report);
+      }
       return report.summary();
     }
   }

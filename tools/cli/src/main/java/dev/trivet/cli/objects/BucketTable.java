@@ -14,14 +14,6 @@ final class BucketTable {
 
   static void print(TrivetClient client, Output output) {
     var buckets = client.blobs().buckets();
-    if (output.isJson()) {
-      output.message(ListBucketsResponse.newBuilder().addAllBuckets(buckets).build());
-      return;
-    }
-    if (output.isValue()) {
-      buckets.forEach(bucket -> output.line(bucket.getName()));
-      return;
-    }
     Table table = new Table("BUCKET", "BLOBS", "SIZE", "QUOTA", "CREATED", "OWNER");
     for (BucketRecord bucket : buckets) {
       table.row(
@@ -33,6 +25,9 @@ final class BucketTable {
           Instant.ofEpochMilli(bucket.getCreatedMillis()),
           bucket.getOwner().isEmpty() ? "-" : bucket.getOwner());
     }
-    table.print(output);
+    output.show(
+        () -> ListBucketsResponse.newBuilder().addAllBuckets(buckets),
+        () -> buckets.stream().map(BucketRecord::getName).toList(),
+        () -> table.print(output));
   }
 }

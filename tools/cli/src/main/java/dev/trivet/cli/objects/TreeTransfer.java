@@ -72,14 +72,16 @@ final class TreeTransfer {
   private final String bucket;
   private final String prefix;
   private final LocalTree tree;
-  private final ProgressBar progress = ProgressBar.onTerminal();
+  private final ProgressBar progress;
 
-  @GuardedBy("this") private final TransferSummary.Builder summary = TransferSummary.newBuilder();
+  @GuardedBy("this")
+  private final TransferSummary.Builder summary = TransferSummary.newBuilder();
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {
     this.blobs = blobs;
     this.output = output;
+    this.progress = new ProgressBar(output);
     this.options = options;
     this.bucket = place.bucket();
     this.prefix = place.asDirectory().key();
@@ -295,7 +297,7 @@ final class TreeTransfer {
       return;
     }
     if (summary().getFailed() > 0) {
-      progress.print(() -> output.hint("deleting nothing, because some files failed"));
+      progress.note("deleting nothing, because some files failed");
       return;
     }
     Step counted =
@@ -330,7 +332,7 @@ final class TreeTransfer {
   private void fail(String name, Exception failure) {
     String reason = FileErrors.messageOf(failure);
     count(counts -> counts.setFailed(counts.getFailed() + 1));
-    progress.print(() -> output.hint("failed " + name + ": " + reason));
+    progress.note("failed " + name + ": " + reason);
   }
 
   /** The file was counted as copied when it was complete. */

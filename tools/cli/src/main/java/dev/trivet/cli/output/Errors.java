@@ -1,7 +1,5 @@
 package dev.trivet.cli.output;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.settings.Settings;
 import dev.trivet.client.internal.rpc.StatusMapper;
 import dev.trivet.errors.ErrorCode;
@@ -116,25 +114,17 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
         error.code() == ErrorCode.INTERNAL
             ? String.valueOf(error.getMessage())
             : FileErrors.messageOf(error);
-    if (!isForPrograms) {
-      print(err, message, next);
-      return;
-    }
-    ErrorReport object =
-        ErrorReport.newBuilder()
-            .setError(error.code().name())
-            .setMessage(message)
-            .setNext(next)
-            .setExitCode(error.code().exitCode())
-            .build();
-    try {
+    if (isForPrograms) {
       err.println(
-          JsonFormat.printer()
-              .preservingProtoFieldNames()
-              .omittingInsignificantWhitespace()
-              .print(object));
-    } catch (InvalidProtocolBufferException e) {
-      print(err, message, next);
+          Output.json(
+              ErrorReport.newBuilder()
+                  .setError(error.code().name())
+                  .setMessage(message)
+                  .setNext(next)
+                  .setExitCode(error.code().exitCode())));
+    } else {
+      err.println(message);
+      err.println("next: " + next);
     }
     err.flush();
   }
@@ -160,11 +150,5 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
       }
     }
     return form.equalsIgnoreCase("json") || form.equalsIgnoreCase("yaml");
-  }
-
-  private static void print(PrintWriter err, String message, String next) {
-    err.println(message);
-    err.println("next: " + next);
-    err.flush();
   }
 }

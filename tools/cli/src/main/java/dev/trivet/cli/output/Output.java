@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.Struct;
-import com.google.protobuf.Value;
 import com.google.protobuf.util.JsonFormat;
+import com.google.protobuf.util.Structs;
+import com.google.protobuf.util.Values;
 import dev.trivet.errors.ErrorCode;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
@@ -59,6 +61,11 @@ public final class Output {
     }
   }
 
+  /** Prints a result that is one value, and one line for people. */
+  public void result(MessageOrBuilder message, String value, String text) {
+    show(() -> message, () -> List.of(value), () -> line(text));
+  }
+
   /** Where tables go. */
   PrintWriter out() {
     return command.commandLine().getOut();
@@ -71,22 +78,26 @@ public final class Output {
   }
 
   public void message(MessageOrBuilder message) {
-    try {
-      String text =
-          JsonFormat.printer()
-              .preservingProtoFieldNames()
-              .omittingInsignificantWhitespace()
-              .print(message);
-      if (format == Format.yaml) {
-        if (hasPrinted) {
-          line("---");
-        }
-        hasPrinted = true;
-        out().print(Yaml.of(text));
-        requireWritten(out());
-      } else {
-        line(text);
+    String text = json(message);
+    if (format == Format.yaml) {
+      if (hasPrinted) {
+        line("---");
       }
+      hasPrinted = true;
+      out().print(Yaml.of(text));
+      requireWritten(out());
+    } else {
+      line(text);
+    }
+  }
+
+  /** A message on one line. */
+  static String json(MessageOrBuilder message) {
+    try {
+      return JsonFormat.printer()
+          .preservingProtoFieldNames()
+          .omittingInsignificantWhitespace()
+          .print(message);
     } catch (InvalidProtocolBufferException e) {
       throw ErrorCode.INTERNAL.exception("cannot print the response as JSON", e);
     }
@@ -94,13 +105,7 @@ public final class Output {
 
   /** Reports the path at which something now runs. With {@code -o value}, prints only the path. */
   public void place(String what, Path path) {
-    show(
-        () ->
-            Struct.newBuilder()
-                .putFields("path", Value.newBuilder().setStringValue(path.toString()).build())
-                .build(),
-        () -> List.of(path.toString()),
-        () -> line(what + path));
+    result(Structs.of("path", Values.of(path.toString())), path.toString(), what + path);
   }
 
   /** Reports an action that has no response: an empty object as JSON, and nothing as a value. */
@@ -135,6 +140,11 @@ public final class Output {
       throw ErrorCode.LOCAL_IO.exception(
           "cannot write to standard output: it is closed or its disk is full");
     }
+  }
+
+  /** A time in whole seconds. */
+  public static Instant time(long millis) {
+    return Instant.ofEpochSecond(Math.floorDiv(millis, 1000));
   }
 
   /** Bytes as text. Invalid UTF-8 shows as the replacement character. */

@@ -1,5 +1,6 @@
 package dev.trivet.cli.output;
 
+import dev.trivet.backup.repository.Progress;
 import dev.trivet.client.BlobSource;
 import dev.trivet.client.ByteSize;
 import java.io.FilterInputStream;
@@ -13,8 +14,10 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** One line on standard error that shows a transfer, if that is a terminal. Thread-safe. */
-public final class ProgressBar implements AutoCloseable {
+/**
+ * Shows a transfer on standard error: notes always, and a bar if that is a terminal. Thread-safe.
+ */
+public final class ProgressBar implements Progress, AutoCloseable {
   private static final String CLEAR_LINE = "\r\033[K";
   private static final long REDRAW_NANOS = 200_000_000;
   private static final int WIDTH = 24;
@@ -22,17 +25,15 @@ public final class ProgressBar implements AutoCloseable {
   /** Null if nothing is shown. */
   private final @Nullable PrintStream terminal;
 
+  private final Output output;
   private final long startNanos = System.nanoTime();
   private long drawnNanos = startNanos;
   private long totalBytes;
   private long doneBytes;
 
-  private ProgressBar(@Nullable PrintStream terminal) {
-    this.terminal = terminal;
-  }
-
-  public static ProgressBar onTerminal() {
-    return new ProgressBar(isStandardErrorTerminal() ? System.err : null);
+  public ProgressBar(Output output) {
+    this.output = output;
+    this.terminal = isStandardErrorTerminal() ? System.err : null;
   }
 
   /** {@code System.console()} reports on standard input and output only. */
@@ -49,10 +50,12 @@ public final class ProgressBar implements AutoCloseable {
     return terminal != null;
   }
 
+  @Override
   public synchronized void expect(long bytes) {
     totalBytes += bytes;
   }
 
+  @Override
   public synchronized void advance(long bytes) {
     doneBytes += bytes;
     long now = System.nanoTime();
@@ -61,6 +64,11 @@ public final class ProgressBar implements AutoCloseable {
       terminal.print(CLEAR_LINE + line(doneBytes, totalBytes, (now - startNanos) / 1e9));
       terminal.flush();
     }
+  }
+
+  @Override
+  public void note(String text) {
+    print(() -> output.hint(text));
   }
 
   /** Prints other text without mixing it with the bar. */

@@ -19,9 +19,13 @@ import org.yaml.snakeyaml.nodes.Tag;
 final class Yaml {
   private Yaml() {}
 
-  static String of(String jsonObject) throws InvalidProtocolBufferException {
+  static String of(String jsonObject) {
     Value.Builder object = Value.newBuilder();
-    JsonFormat.parser().merge(jsonObject, object);
+    try {
+      JsonFormat.parser().merge(jsonObject, object);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalArgumentException("the text is not JSON", e);
+    }
     DumperOptions options = new DumperOptions();
     options.setSplitLines(false);
     StringWriter text = new StringWriter();

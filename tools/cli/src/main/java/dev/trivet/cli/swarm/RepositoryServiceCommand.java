@@ -5,7 +5,6 @@ import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
 import dev.trivet.cli.backup.ServiceCommands;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.RepositorySetup;
@@ -32,7 +31,6 @@ abstract class RepositoryServiceCommand extends SessionCommand {
   private boolean removes;
 
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   private final Kind kind;
 
@@ -63,7 +61,7 @@ abstract class RepositoryServiceCommand extends SessionCommand {
       if (removes) {
         setup.remove();
       } else if (!keepsService()) {
-        ServiceCommand command = command(new ServiceCommands(repo, accessKey, output), session);
+        ServiceCommand command = command(new ServiceCommands(repo, output), session);
         setup.start(command.arguments(), command.files());
       }
       file = removes ? null : writeRecoveryFile(session);

@@ -4,9 +4,8 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.ServiceBackups;
-import dev.trivet.cli.backup.TerminalProgress;
-import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.Output;
+import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClusterConnection;
@@ -27,7 +26,6 @@ final class SwarmRepository {
   private record Opened(Storage storage, Repository.Options options) {}
 
   @Mixin private final RepositoryOptions repo = new RepositoryOptions();
-  @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   <T> T use(
       SwarmSession session,
@@ -55,12 +53,12 @@ final class SwarmRepository {
   }
 
   private static <T> T use(
-      Function<TerminalProgress, Opened> opener,
+      Function<ProgressBar, Opened> opener,
       SwarmSession session,
       String cluster,
       Output output,
       Function<ServiceBackups, T> work) {
-    try (TerminalProgress progress = new TerminalProgress(output)) {
+    try (ProgressBar progress = new ProgressBar(output)) {
       Opened opened = opener.apply(progress);
       try (Storage storage = opened.storage()) {
         session.progress().say("read the repository " + storage.location());
@@ -77,13 +75,13 @@ final class SwarmRepository {
                     "give the repository with --repo, because 'trivet swarm backup' has set up none"));
   }
 
-  private Opened open(TerminalProgress progress) {
+  private Opened open(ProgressBar progress) {
     Repository.Options options = repo.options(progress);
-    return new Opened(repo.storage(accessKey), options);
+    return new Opened(repo.storage(), options);
   }
 
   /** The keys are in files only while the options are read, and if possible not on a disk. */
-  private static Opened openScheduled(ScheduledRepository scheduled, TerminalProgress progress) {
+  private static Opened openScheduled(ScheduledRepository scheduled, ProgressBar progress) {
     Path memory = Path.of("/dev/shm");
     Path directory =
         Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));

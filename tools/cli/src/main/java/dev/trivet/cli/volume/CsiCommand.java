@@ -1,14 +1,12 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
-import dev.trivet.cli.output.Output;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.csi.CsiDriver;
 import dev.trivet.driver.csi.CsiSettings;
 import dev.trivet.driver.csi.controller.ControllerSettings;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +20,7 @@ import picocli.CommandLine.Option;
       "running driver, which then exits with code 75.",
       "Example: trivet csi --node-id server1 --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379"
     })
-public final class CsiCommand implements Callable<Integer> {
+public final class CsiCommand extends ClientCall {
   /** The image's entry point waits after this exit code. */
   private static final int REPLACED = 75;
 
@@ -32,8 +30,6 @@ public final class CsiCommand implements Callable<Integer> {
     ALL
   }
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final MetricsOption metrics = new MetricsOption();
 
   @Option(

@@ -1,8 +1,7 @@
 package dev.trivet.cli.volume;
 
-import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.output.CommandFailure;
-import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -14,7 +13,6 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,14 +22,12 @@ import picocli.CommandLine.Parameters;
     name = "mount",
     description = "Mount a volume, and serve it until it is unmounted or interrupted. Needs root.",
     footer = "Example: trivet mount --create data /mnt/data")
-public final class MountCommand implements Callable<Integer> {
+public final class MountCommand extends ClientCall {
   /** Outlasts the lease of a mount that has died, and the replay of its journal. */
   private static final Duration LEASE_WAIT = Duration.ofSeconds(20);
 
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-  @Mixin private final Connection connection = new Connection();
-  @Mixin private final Output output = new Output();
   @Mixin private final MetricsOption metrics = new MetricsOption();
 
   @Parameters(

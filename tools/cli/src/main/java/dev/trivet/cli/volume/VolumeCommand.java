@@ -19,7 +19,6 @@ import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
-import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +39,7 @@ import picocli.CommandLine.Parameters;
       VolumeImportCommand.class,
       VolumeManifestsCommand.class,
       VolumeCloseJournalCommand.class
-    },
-    synopsisSubcommandLabel = "COMMAND")
+    })
 public final class VolumeCommand {
   @Command(
       name = "create",
@@ -248,8 +246,7 @@ public final class VolumeCommand {
     if (removed.hasTrashed() && !output.isJson() && !output.isValue()) {
       output.hint(
           "It stays in the trash until %s; 'trivet volume undelete %s' restores it."
-              .formatted(
-                  Instant.ofEpochSecond(removed.getTrashed().getPurgeMillis() / 1000), name));
+              .formatted(Output.time(removed.getTrashed().getPurgeMillis()), name));
       output.hint(
           "The trash holds "
               + VolumeOutput.describe(removed.getTrash())

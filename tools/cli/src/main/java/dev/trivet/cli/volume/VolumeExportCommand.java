@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -99,12 +98,10 @@ final class VolumeExportCommand extends ClientAction {
   }
 
   static void print(String verb, ArchiveSummary summary, Output output) {
-    output.show(
-        () -> summary,
-        () -> List.of(Long.toString(summary.getEntries())),
-        () ->
-            output.line(
-                "%s %d entries with %d bytes of data"
-                    .formatted(verb, summary.getEntries(), summary.getDataBytes())));
+    output.result(
+        summary,
+        Long.toString(summary.getEntries()),
+        "%s %d entries with %d bytes of data"
+            .formatted(verb, summary.getEntries(), summary.getDataBytes()));
   }
 }

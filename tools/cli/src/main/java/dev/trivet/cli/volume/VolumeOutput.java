@@ -19,21 +19,19 @@ final class VolumeOutput {
   private VolumeOutput() {}
 
   static void print(VolumeRecord volume, Output output) {
-    output.show(
-        () -> volume,
-        () -> List.of(volume.getName()),
-        () ->
-            output.line(
-                "volume "
-                    + volume.getName()
-                    + ", quota "
-                    + quota(volume)
-                    + (volume.getShared() ? ", shared" : "")
-                    + (volume.getShared() && volume.getSharing() == Sharing.SHARING_DELEGATED
-                        ? ", delegated"
-                        : "")
-                    + (volume.getSpares() ? ", with spares" : "")
-                    + (volume.getOwner().isEmpty() ? "" : ", owner " + volume.getOwner())));
+    output.result(
+        volume,
+        volume.getName(),
+        "volume "
+            + volume.getName()
+            + ", quota "
+            + quota(volume)
+            + (volume.getShared() ? ", shared" : "")
+            + (volume.getShared() && volume.getSharing() == Sharing.SHARING_DELEGATED
+                ? ", delegated"
+                : "")
+            + (volume.getSpares() ? ", with spares" : "")
+            + (volume.getOwner().isEmpty() ? "" : ", owner " + volume.getOwner()));
   }
 
   static void printTable(List<VolumeRecord> volumes, Output output) {
@@ -120,10 +118,7 @@ final class VolumeOutput {
   }
 
   static void printPurged(TrashSummary purged, Output output) {
-    output.show(
-        () -> purged,
-        () -> List.of(Long.toString(purged.getVolumeCount())),
-        () -> output.line("purged " + describe(purged)));
+    output.result(purged, Long.toString(purged.getVolumeCount()), "purged " + describe(purged));
   }
 
   static String describe(TrashSummary trash) {

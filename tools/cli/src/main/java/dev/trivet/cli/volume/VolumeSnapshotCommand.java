@@ -15,7 +15,6 @@ import dev.trivet.proto.volumes.SnapshotList;
 import dev.trivet.proto.volumes.SnapshotSchedule;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,8 +25,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "snapshot",
-    description = "Manage snapshots: read-only copies of a volume at one instant.",
-    synopsisSubcommandLabel = "COMMAND")
+    description = "Manage snapshots: read-only copies of a volume at one instant.")
 final class VolumeSnapshotCommand {
   /** How long {@code ls} waits for the sizes of a large volume's snapshots. */
   private static final Duration SIZES_TIMEOUT = Duration.ofSeconds(10);
@@ -200,7 +198,7 @@ final class VolumeSnapshotCommand {
     for (VolumeSnapshot snapshot : list.getSnapshotsList()) {
       table.row(
           fullName(snapshot),
-          Instant.ofEpochSecond(snapshot.getCreatedMillis() / 1000),
+          Output.time(snapshot.getCreatedMillis()),
           ByteSize.format(snapshot.getUsedBytes()),
           snapshot.getInodeCount(),
           switch (snapshot.getPeriod()) {

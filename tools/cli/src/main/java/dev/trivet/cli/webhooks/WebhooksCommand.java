@@ -7,8 +7,6 @@ import dev.trivet.proto.webhooks.BucketEvent;
 import dev.trivet.proto.webhooks.ListWebhooksResponse;
 import dev.trivet.proto.webhooks.Webhook;
 import dev.trivet.proto.webhooks.WebhookSettings;
-import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,7 +16,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "webhook",
     description = "Send alerts, heartbeats and bucket events to URLs. Needs the root role.",
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = WebhookSetCommand.class)
 public final class WebhooksCommand {
   @Command(
@@ -80,11 +77,8 @@ public final class WebhooksCommand {
       @Parameters(paramLabel = "NAME", description = "The webhook.") String name) {
     BucketEvent event = connection.client().webhooks().skip(name);
     String object = event.getBucket() + "/" + event.getKey();
-    output.show(
-        () -> event,
-        () -> List.of(object),
-        () ->
-            output.line("skipped " + event.getName() + " of " + object.replaceAll("\\p{Cc}", "?")));
+    output.result(
+        event, object, "skipped " + event.getName() + " of " + object.replaceAll("\\p{Cc}", "?"));
   }
 
   static String typeOf(Webhook webhook) {
@@ -104,7 +98,7 @@ public final class WebhooksCommand {
           webhook.getError().isEmpty()
               ? (webhook.getIsConfirmed() ? "works" : "not confirmed")
               : "failing since "
-                  + Instant.ofEpochSecond(webhook.getFailingSinceMillis() / 1000)
+                  + Output.time(webhook.getFailingSinceMillis())
                   + ": "
                   + webhook.getError());
     }

@@ -9,16 +9,6 @@ import dev.trivet.proto.console.Verdict.Level;
 import org.junit.jupiter.api.Test;
 
 final class VerdictChecksTest {
-  private static final ClusterStatusResponse OLD_NODE =
-      ClusterStatusResponse.newBuilder().setAnsweringMember("n1").build();
-
-  @Test
-  void aNodeWithoutAVerdictIsAWarningAndNotOk() {
-    assertThat(VerdictChecks.of(OLD_NODE))
-        .singleElement()
-        .returns(Check.Grade.WARN, Check::grade)
-        .returns("none, because n1 runs a version before 0.3", Check::found);
-  }
 
   @Test
   void eachFindingAppearsOnceAndOnlyACriticalOneFails() {
@@ -37,17 +27,15 @@ final class VerdictChecksTest {
   }
 
   @Test
-  void theVerdictComesFromANodeThatHasOneAndReachesAQuorum() {
+  void theVerdictComesFromANodeThatReachesAQuorum() {
     ClusterStatusResponse partitioned = with(Verdict.newBuilder());
     ClusterStatusResponse connected = with(Verdict.newBuilder().setHasQuorum(true));
 
-    assertThat(VerdictChecks.betterView(OLD_NODE, partitioned)).isSameAs(partitioned);
-    assertThat(VerdictChecks.betterView(partitioned, OLD_NODE)).isSameAs(partitioned);
     assertThat(VerdictChecks.betterView(partitioned, connected)).isSameAs(connected);
     assertThat(VerdictChecks.betterView(connected, partitioned)).isSameAs(connected);
   }
 
   private static ClusterStatusResponse with(Verdict.Builder verdict) {
-    return OLD_NODE.toBuilder().setVerdict(verdict).build();
+    return ClusterStatusResponse.newBuilder().setVerdict(verdict).build();
   }
 }

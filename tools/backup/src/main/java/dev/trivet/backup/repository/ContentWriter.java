@@ -3,8 +3,7 @@ package dev.trivet.backup.repository;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.backup.format.ContentReader;
-import dev.trivet.backup.format.ContentWriter;
+import dev.trivet.archive.Compression;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.proto.backup.ExtentSize;
@@ -16,8 +15,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Stores content compressed: small extents in packs, and what has cuts as {@link Fragments}. */
-final class CatalogWriter implements ContentWriter {
+/**
+ * Adds the metadata and extents of one backup to a locked repository. It stores them compressed:
+ * small extents in packs, and what has cuts as {@link Fragments}. Thread-safe.
+ */
+public final class ContentWriter implements AutoCloseable {
+  /** The cleaner leaves smaller files and blobs where they are. */
+  public static final int MIN_FRAGMENT_BYTES = 1 << 10;
+
   private static final int SMALL_EXTENT_BYTES = 1 << 20;
   private static final int MAX_WARNINGS = 10;
 
@@ -39,13 +44,16 @@ final class CatalogWriter implements ContentWriter {
   /** Whether there are recipes that the catalog does not know. */
   private volatile boolean hasNewRecipes;
 
-  @GuardedBy("this") private @Nullable ContentReader relisted;
+  @GuardedBy("this")
+  private @Nullable ContentReader relisted;
 
-  @GuardedBy("this") private List<PackFile.Frame> openPack = new ArrayList<>();
+  @GuardedBy("this")
+  private List<PackFile.Frame> openPack = new ArrayList<>();
 
-  @GuardedBy("this") private int openPackBytes;
+  @GuardedBy("this")
+  private int openPackBytes;
 
-  CatalogWriter(Repository repository, RepositoryLock lock) {
+  ContentWriter(Repository repository, RepositoryLock lock) {
     this.repository = repository;
     this.lock = lock;
     this.compresses = canCompress(repository.progress());
@@ -54,7 +62,7 @@ final class CatalogWriter implements ContentWriter {
 
   private static boolean canCompress(Progress progress) {
     try {
-      Encoding.loadZstd();
+      Compression.loadZstd();
       return true;
     } catch (TrivetException e) {
       progress.note("warning: this backup is not compressed: " + e.getMessage());
@@ -67,12 +75,11 @@ final class CatalogWriter implements ContentWriter {
     return file.name().endsWith(".0") && file.sizeBytes() < SMALL_EXTENT_BYTES;
   }
 
-  @Override
+  /** False also if it lacks its mirror, or was found damaged. */
   public boolean has(MetadataFile file) {
     return isStored(StoredFile.of(file)) && catalog.hasMirror(StoredFile.of(file));
   }
 
-  @Override
   public boolean has(ExtentSize extent, int piece) {
     return isStored(StoredFile.piece(extent, piece));
   }
@@ -95,12 +102,11 @@ final class CatalogWriter implements ContentWriter {
     }
   }
 
-  @Override
   public void write(MetadataFile file, byte[] payload) {
     write(file, payload, new int[0]);
   }
 
-  @Override
+  /** A small extent may stay in memory until {@link #finish}. */
   public void write(ExtentSize extent, int piece, byte[] payload) {
     StoredFile file = StoredFile.piece(extent, piece);
     byte[] frame = seal(file.name(), payload);
@@ -111,7 +117,12 @@ final class CatalogWriter implements ContentWriter {
     }
   }
 
-  @Override
+  /**
+   * Stores a chunk without the fragments that the repository has.
+   *
+   * @param cuts the offsets at which the data of each file or blob begins and ends, ascending; none
+   *     to store it whole
+   */
   public void write(MetadataFile file, byte[] payload, int[] cuts) {
     StoredFile stored = StoredFile.of(file);
     boolean hasRecipe;
@@ -143,7 +154,7 @@ final class CatalogWriter implements ContentWriter {
     unpackedBytes.addAndGet(frame.length);
   }
 
-  @Override
+  /** The same for a piece of an extent. */
   public void write(ExtentSize extent, int piece, byte[] payload, int[] cuts) {
     if (!writeInFragments(StoredFile.piece(extent, piece), payload, cuts)) {
       write(extent, piece, payload);
@@ -240,11 +251,11 @@ final class CatalogWriter implements ContentWriter {
     }
   }
 
-  @Override
+  /** Reads metadata that this or an earlier backup wrote. */
   public byte[] read(MetadataFile file) {
     return hasNewRecipes && !catalog.has(StoredFile.of(file))
         ? relisted().read(file)
-        : new CatalogReader(repository, catalog, this::noteDamage).read(file);
+        : new ContentReader(repository, catalog, this::noteDamage).read(file);
   }
 
   /** A reader that knows all that was written before the first call. */
@@ -258,7 +269,10 @@ final class CatalogWriter implements ContentWriter {
     return relisted;
   }
 
-  @Override
+  /**
+   * Writes what is still in memory, and returns the size of all files written. It fails if any
+   * earlier write has failed.
+   */
   public long finish() {
     RuntimeException earlier = failure;
     if (earlier != null) {

@@ -3,7 +3,6 @@ package dev.trivet.backup.repository;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.trivet.backup.format.ContentReader;
 import dev.trivet.backup.format.Salvaged;
 import dev.trivet.common.ByteRanges;
 import dev.trivet.errors.ErrorCode;
@@ -26,9 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads content from the first intact copy that a catalog knows, or else by a recipe, or else from
- * its mirror. Closing it closes the catalog.
+ * its mirror. It verifies the content, or throws REPOSITORY_DAMAGED. A prune may move it meanwhile.
+ * Closing it closes the catalog. Thread-safe.
  */
-final class CatalogReader implements ContentReader {
+public final class ContentReader implements AutoCloseable {
   /** Reading this many unwanted bytes is cheaper than another request. */
   private static final int MAX_GAP_BYTES = 256 << 10;
 
@@ -43,18 +43,17 @@ final class CatalogReader implements ContentReader {
   private final Catalog catalog;
   private final BiConsumer<String, Copy> onDamage;
 
-  CatalogReader(Repository repository, Catalog catalog) {
+  ContentReader(Repository repository, Catalog catalog) {
     this(repository, catalog, (_, _) -> {});
   }
 
   /** Reports each damaged copy that a read meets, with its content's name. */
-  CatalogReader(Repository repository, Catalog catalog, BiConsumer<String, Copy> onDamage) {
+  ContentReader(Repository repository, Catalog catalog, BiConsumer<String, Copy> onDamage) {
     this.repository = repository;
     this.catalog = catalog;
     this.onDamage = onDamage;
   }
 
-  @Override
   public byte[] read(MetadataFile file) {
     Salvaged salvaged = salvage(file);
     if (!salvaged.isIntact()) {
@@ -63,17 +62,16 @@ final class CatalogReader implements ContentReader {
     return salvaged.bytes().toByteArray();
   }
 
-  @Override
   public byte[] read(ExtentSize extent, int piece) {
     return read(StoredFile.piece(extent, piece));
   }
 
-  @Override
+  /** Like {@link #read(MetadataFile)}, but after damage it returns the intact bytes. */
   public Salvaged salvage(MetadataFile file) {
     return salvage(StoredFile.of(file));
   }
 
-  @Override
+  /** The same for a piece of an extent. */
   public Salvaged salvage(ExtentSize extent, int piece) {
     return salvage(StoredFile.piece(extent, piece));
   }
@@ -204,23 +202,14 @@ final class CatalogReader implements ContentReader {
   private TrivetException missing(StoredFile file) {
     return Envelope.damaged(
         file.name(),
-        repository.hasFormat2() && CatalogWriter.belongsInPack(file)
+        repository.hasFormat2() && ContentWriter.belongsInPack(file)
             ? "is missing, and no pack has it"
             : "is missing");
   }
 
   boolean isIntact(StoredFile file, Copy copy) {
     byte[] frame = fetch(file.name(), copy);
-    if (frame == null) {
-      return false;
-    }
-    try {
-      var _ = repository.payloadOf(file, frame);
-      return true;
-    } catch (TrivetException e) {
-      Envelope.requireDamage(e);
-      return false;
-    }
+    return frame != null && Envelope.damageOf(() -> repository.payloadOf(file, frame)) == null;
   }
 
   private byte @Nullable [] fetch(String name, Copy copy) {
@@ -229,7 +218,10 @@ final class CatalogReader implements ContentReader {
         : repository.get(copy.fileName(name));
   }
 
-  @Override
+  /**
+   * Runs the action for each extent, in any order and on several threads, with a function that
+   * reads the extent's pieces by number. Neighbours in a pack are fetched with one request.
+   */
   public void readEach(
       List<ExtentSize> extents, BiConsumer<ExtentSize, IntFunction<byte[]>> action) {
     readEach(
