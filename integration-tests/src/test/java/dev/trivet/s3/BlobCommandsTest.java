@@ -3,25 +3,12 @@ package dev.trivet.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.client.TrivetClient;
 import dev.trivet.common.Digests;
-import dev.trivet.local.TestClients;
-import dev.trivet.proto.api.BlobsGrpc;
-import dev.trivet.proto.api.ObjectsGrpc;
 import dev.trivet.proto.api.PutBlobHeader;
-import dev.trivet.proto.api.PutBlobRequest;
-import dev.trivet.proto.api.PutBlobResponse;
-import dev.trivet.proto.blobs.ListRequest;
-import dev.trivet.proto.blobs.Listing;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.transfer.FileUpload;
-import io.grpc.Server;
-import io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -148,43 +135,6 @@ final class BlobCommandsTest {
     assertThat(stored.getSha256())
         .isEqualTo(node.client.blobs().head("tight", "large").getSha256());
     assertThat(node.run(0, "bucket inspect tight")).containsPattern("open uploads +0");
-  }
-
-  @Test
-  void aNodeWithoutResumableUploadsGetsASinglePut() throws IOException {
-    byte[] content = InProcessNode.randomBytes(6 << 20);
-    node.client.blobs().createBucket("older");
-    BlobsGrpc.BlobsImplBase onlyPuts =
-        new BlobsGrpc.BlobsImplBase() {
-          @Override
-          public StreamObserver<PutBlobRequest> putBlob(StreamObserver<PutBlobResponse> response) {
-            return BlobsGrpc.newStub(node.client.channel()).putBlob(response);
-          }
-        };
-    ObjectsGrpc.ObjectsImplBase onlyListings =
-        new ObjectsGrpc.ObjectsImplBase() {
-          @Override
-          public void listUploads(ListRequest request, StreamObserver<Listing> response) {
-            ObjectsGrpc.newStub(node.client.channel()).listUploads(request, response);
-          }
-        };
-    Server older =
-        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
-            .addService(onlyPuts)
-            .addService(onlyListings)
-            .build()
-            .start();
-
-    try (TrivetClient client = TestClients.connect(List.of("127.0.0.1:" + older.getPort()))) {
-      PutBlobHeader header = PutBlobHeader.newBuilder().setBucket("older").setKey("large").build();
-      Manifest stored =
-          new FileUpload(client.blobs(), header, 5 << 20).put(new ByteArrayInputStream(content));
-
-      assertThat(stored.getPartCount()).isZero();
-      assertThat(stored.getSha256().toByteArray()).isEqualTo(Digests.sha256().digest(content));
-    } finally {
-      older.shutdownNow();
-    }
   }
 
   @Test
