@@ -85,14 +85,16 @@ final class ExportDirectory implements AutoCloseable {
    * @param modifiedMillis 0 for now
    */
   boolean write(List<ByteString> path, long modifiedMillis, Content content) {
-    if (check(path, /* isDirectory= */ false) && existing == PathRestore.Existing.KEEP) {
+    boolean exists = check(path, /* isDirectory= */ false);
+    if (exists && existing == PathRestore.Existing.KEEP) {
       return false;
     }
     Path directory = makeDirectory(path.subList(0, path.size() - 1));
     try {
       files.putFile(
           RawPaths.child(directory, path.getLast()),
-          /* replaces= */ true,
+          // A file that appears before this one gets its name is not overwritten.
+          /* replaces= */ exists,
           /* isPrivate= */ true,
           out -> content.writeTo(Channels.newOutputStream(out)),
           part -> {
