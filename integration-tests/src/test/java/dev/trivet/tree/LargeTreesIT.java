@@ -95,7 +95,10 @@ final class LargeTreesIT {
     }
   }
 
-  /** Half of the files are in one directory, and the others in directories of twenty. */
+  /**
+   * Half of the files are in one directory, and the others in directories of twenty. {@code
+   * -Dtrivet.files} sets their number.
+   */
   @Test
   void aMillionFilesAreCopiedInASmallHeap() throws Exception {
     int count = Integer.getInteger("trivet.files", 1_000_000);
@@ -115,13 +118,16 @@ final class LargeTreesIT {
     String counts =
         shell(
             """
-            export TRIVET_JVM_OPTIONS=-Xmx64m
-            ./trivet volume import million in.zst >/dev/null
-            ./trivet volume export million - | tar -t | grep -vc '/$'
-            ./trivet volume files cp -r million:/ million >/dev/null
-            find million -type f -size 4c | wc -l
-            rm -r million && ./trivet volume rm --purge million >/dev/null
+            export TRIVET_JVM_OPTIONS=-Xmx64m TIMEFORMAT='%R s, of which CPU %U + %S'
+            step() { echo -n "$1: " >&2; time eval "$1"; }
+            step './trivet volume import million in.zst >/dev/null'
+            step './trivet volume export million - | tar -t | grep -vc /$'
+            step './trivet volume files cp -r million:/ million >/dev/null'
+            step 'find million -type f -size 4c | wc -l'
+            step 'rm -r million'
+            step './trivet volume rm --purge million >/dev/null'
             """);
+    System.out.println(Files.readString(directory.resolve("errors"), ISO_8859_1));
 
     assertThat(counts.lines()).containsExactly("" + count, "" + count);
   }
