@@ -203,11 +203,7 @@ final class IndexDraft implements AutoCloseable {
   private UsedExtent unsentExtent(long number) {
     ByteBuffer in = ByteBuffer.wrap(unsent.read(number * UNSENT_BYTES, UNSENT_BYTES));
     return new UsedExtent(
-        ExtentSize.newBuilder()
-            .setId(ByteString.copyFrom(in, ID_BYTES))
-            .setSizeBytes(in.getLong())
-            .build(),
-        sections.get(in.getInt()));
+        RowData.sizeOf(ByteString.copyFrom(in, ID_BYTES), in.getLong()), sections.get(in.getInt()));
   }
 
   Iterable<SectionIndex> partsOf(int section) {

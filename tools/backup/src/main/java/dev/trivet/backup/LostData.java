@@ -85,7 +85,7 @@ public final class LostData {
   }
 
   /** A name must not forge a line, control the terminal, or fill the index. */
-  static String printable(String name) {
+  public static String printable(String name) {
     String text = name.replaceAll("\\p{Cc}", "?");
     return text.length() > MAX_NAME_CHARS ? text.substring(0, MAX_NAME_CHARS) + "..." : text;
   }

@@ -41,6 +41,11 @@ public final class RestoreTransfer {
    */
   public record Target(Section.Kind kind, String sourceName, String name) {
     public static final Target EVERYTHING = new Target(Section.Kind.CLUSTER, "", "");
+
+    public boolean includes(Section section) {
+      return kind == Section.Kind.CLUSTER
+          || (section.getKind() == kind && section.getName().equals(sourceName));
+    }
   }
 
   private final TrivetClient client;
@@ -60,7 +65,8 @@ public final class RestoreTransfer {
     this.backup = backup;
     this.target = target;
     this.index = repository.openIndex(backup);
-    this.sections = index.sections().stream().filter(each -> isWanted(each.section())).toList();
+    this.sections =
+        index.sections().stream().filter(each -> target.includes(each.section())).toList();
     if (sections.isEmpty()) {
       Section wanted =
           Section.newBuilder().setKind(target.kind()).setName(target.sourceName()).build();
@@ -74,11 +80,6 @@ public final class RestoreTransfer {
 
   private boolean isEverything() {
     return target.kind() == Section.Kind.CLUSTER;
-  }
-
-  private boolean isWanted(Section section) {
-    return isEverything()
-        || (section.getKind() == target.kind() && section.getName().equals(target.sourceName()));
   }
 
   /** Restores nothing if the repository lacks anything of the target. */

@@ -64,10 +64,8 @@ final class Salvage {
   /** An extent that no repository has, which takes the place of the lost bytes of some content. */
   static ExtentSize standInFor(ByteString contentId, long sizeBytes) {
     byte[] hash = Hashing.sha256().hashBytes(contentId.toByteArray()).asBytes();
-    return ExtentSize.newBuilder()
-        .setId(STAND_IN_PREFIX.concat(ByteString.copyFrom(hash, 0, Long.BYTES)))
-        .setSizeBytes(sizeBytes)
-        .build();
+    return RowData.sizeOf(
+        STAND_IN_PREFIX.concat(ByteString.copyFrom(hash, 0, Long.BYTES)), sizeBytes);
   }
 
   static boolean isStandIn(ByteString extentId) {

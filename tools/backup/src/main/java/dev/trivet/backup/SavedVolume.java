@@ -105,9 +105,7 @@ final class SavedVolume implements AutoCloseable {
   /** Null if the index does not list the extent. */
   @Nullable ExtentSize extent(ByteString id) {
     ByteString size = extentSizes.get(id);
-    return size == null
-        ? null
-        : ExtentSize.newBuilder().setId(id).setSizeBytes(DiskMap.number(size)).build();
+    return size == null ? null : RowData.sizeOf(id, DiskMap.number(size));
   }
 
   long lostExtentCount() {

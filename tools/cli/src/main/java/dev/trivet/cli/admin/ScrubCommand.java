@@ -1,5 +1,6 @@
 package dev.trivet.cli.admin;
 
+import dev.trivet.backup.LostData;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.options.Quantities;
 import dev.trivet.cli.output.Output;
@@ -115,7 +116,7 @@ public final class ScrubCommand {
       }
       member
           .getProblemsList()
-          .forEach(problem -> output.line(member.getMember() + ": " + printable(problem)));
+          .forEach(problem -> output.line(member.getMember() + ": " + LostData.printable(problem)));
       affected = Math.max(affected, member.getAffectedTotal());
     }
     printAffected(status.getAffectedList(), affected, output::line);
@@ -134,15 +135,10 @@ public final class ScrubCommand {
               .formatted(
                   data.getIsLost() ? "lost" : "degraded",
                   data.getKind().name().toLowerCase(Locale.ROOT),
-                  printable(data.getName())));
+                  LostData.printable(data.getName())));
     }
     if (total > affected.size()) {
       out.accept("and " + (total - affected.size()) + " more");
     }
-  }
-
-  /** A name must not forge a line or control the terminal. */
-  private static String printable(String text) {
-    return text.replaceAll("\\p{Cc}", "?");
   }
 }

@@ -213,8 +213,8 @@ public final class BackupCommand {
   }
 
   private static void reportVerified(String error, Repository repository, Connection connection) {
-    try (TrivetClient client = connection.connect()) {
-      new ScheduleReport(client).verified(repository.storage(), error);
+    try {
+      new ScheduleReport(connection.client()).verified(repository.storage(), error);
     } catch (TrivetException e) {
       repository.progress().note("the result was not recorded in the cluster: " + e.getMessage());
     }

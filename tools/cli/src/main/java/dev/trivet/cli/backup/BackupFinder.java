@@ -452,9 +452,7 @@ final class BackupFinder {
   }
 
   private boolean holds(BackupSummary backup, Target target) {
-    return sectionsOf(backup)
-        .anyMatch(
-            each -> each.getKind() == target.kind() && each.getName().equals(target.sourceName()));
+    return sectionsOf(backup).anyMatch(target::includes);
   }
 
   private static TrivetException missing(Target target, String message) {

@@ -131,12 +131,7 @@ final class BackupRestoreCommand extends ClientAction {
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {
         finder.noteLeftOut(backup);
       }
-      finder.warnOfEmptied(
-          backup,
-          each ->
-              target.equals(RestoreTransfer.Target.EVERYTHING)
-                  || (each.getKind() == target.kind()
-                      && each.getName().equals(target.sourceName())));
+      finder.warnOfEmptied(backup, target::includes);
       return transfer.runDespiteDamage(bump.count());
     } catch (TrivetException e) {
       if (target.equals(RestoreTransfer.Target.EVERYTHING)) {

@@ -37,7 +37,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options that locate and unlock a repository. */
 public final class RepositoryOptions {
@@ -78,11 +80,20 @@ public final class RepositoryOptions {
           "How long a backup waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
   private String lockWait = "";
 
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec = CommandSpec.create();
+
   @Mixin private final SshOptions ssh = new SshOptions();
   @Mixin private final S3KeyOptions accessKey = new S3KeyOptions();
 
   /** A storage is created before the progress of its repository, but writes only afterwards. */
   private volatile Consumer<String> notes = _ -> {};
+
+  /** Prints a repository's warning on standard error. */
+  public void note(String text) {
+    spec.commandLine().getErr().println(text);
+    spec.commandLine().getErr().flush();
+  }
 
   public boolean isGiven() {
     return !location.strip().isEmpty();

@@ -1,5 +1,6 @@
 package dev.trivet.cli.files;
 
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
@@ -39,7 +40,7 @@ public final class FilesCommand {
       footer = "Example: trivet volume files cat data:/config/app.yml")
   void print(
       @Mixin Connection connection,
-      @Mixin SourceOptions backups,
+      @Mixin RepositoryOptions backups,
       @Parameters(
               paramLabel = "VOLUME[@SNAPSHOT]:PATH",
               arity = "1..*",
@@ -93,7 +94,7 @@ public final class FilesCommand {
     Removal removal = new Removal(ignoresMissing);
     OpenVolumes.use(
         connection,
-        new SourceOptions(),
+        new RepositoryOptions(),
         volumes -> {
           for (FileAddress address : addresses) {
             Files.walkFileTree(

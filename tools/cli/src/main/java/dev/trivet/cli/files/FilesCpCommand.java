@@ -1,6 +1,7 @@
 package dev.trivet.cli.files;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
@@ -48,7 +49,7 @@ import picocli.CommandLine.Parameters;
 final class FilesCpCommand extends ClientAction {
   private static final String STANDARD_STREAM = "-";
 
-  @Mixin private final SourceOptions backups = new SourceOptions();
+  @Mixin private final RepositoryOptions backups = new RepositoryOptions();
 
   @Parameters(
       arity = "2..*",

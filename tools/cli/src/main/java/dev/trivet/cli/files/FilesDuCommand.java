@@ -1,6 +1,7 @@
 package dev.trivet.cli.files;
 
 import com.google.common.base.CharMatcher;
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
@@ -30,7 +31,7 @@ import picocli.CommandLine.Parameters;
 final class FilesDuCommand extends ClientAction {
   private static final int MAX_LIMIT = 100_000;
 
-  @Mixin private final SourceOptions backups = new SourceOptions();
+  @Mixin private final RepositoryOptions backups = new RepositoryOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "The directory.")
   private String argument = "";

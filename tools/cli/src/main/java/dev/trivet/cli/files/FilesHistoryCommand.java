@@ -2,6 +2,7 @@ package dev.trivet.cli.files;
 
 import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
@@ -46,7 +47,7 @@ final class FilesHistoryCommand extends ClientAction {
           ErrorCode.VOLUME_NOT_FOUND,
           ErrorCode.SNAPSHOT_NOT_FOUND);
 
-  @Mixin private final SourceOptions backups = new SourceOptions();
+  @Mixin private final RepositoryOptions backups = new RepositoryOptions();
 
   @Parameters(paramLabel = "VOLUME:PATH", description = "The file.")
   private String argument = "";
@@ -88,7 +89,7 @@ final class FilesHistoryCommand extends ClientAction {
     if (versions.isEmpty()) {
       throw new CommandFailure(
           ErrorCode.NO_ENTRY.exception("no version of " + argument + " was found"),
-          backups.repo.isGiven()
+          backups.isGiven()
               ? "check the names; 'trivet volume files ls -r' finds files by a pattern"
               : "check the names, or search the backups too with --repo");
     }
@@ -106,7 +107,7 @@ final class FilesHistoryCommand extends ClientAction {
         search(volumes, source, address.path(), each.getCreatedMillis());
       }
     } catch (TrivetException e) {
-      if (!backups.repo.isGiven()) {
+      if (!backups.isGiven()) {
         throw e;
       }
       if (e.code() == ErrorCode.UNREACHABLE && !connection.hasEndpoints()) {

@@ -1,6 +1,7 @@
 package dev.trivet.cli.files;
 
 import com.google.common.base.CharMatcher;
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
@@ -37,7 +38,7 @@ final class FilesLsCommand extends ClientAction {
   private static final int PAGE_ROWS = 1000;
   private static final CharMatcher WILDCARDS = CharMatcher.anyOf("*?[{");
 
-  @Mixin private final SourceOptions backups = new SourceOptions();
+  @Mixin private final RepositoryOptions backups = new RepositoryOptions();
 
   @Parameters(paramLabel = "VOLUME[@SNAPSHOT][:PATH]", description = "What to list.")
   private String argument = "";

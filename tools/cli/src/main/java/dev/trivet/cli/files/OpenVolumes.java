@@ -6,6 +6,7 @@ import com.google.common.io.Closer;
 import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.TrivetClient;
@@ -41,7 +42,7 @@ final class OpenVolumes implements Closeable {
   private static final String HOLDER = "trivet volume files";
 
   private final Connection connection;
-  private final SourceOptions backups;
+  private final RepositoryOptions backups;
   private final Map<String, FileSystem> byName = new HashMap<>();
   private final Map<String, FileSession> sessions = new HashMap<>();
   private final Map<String, BackupFiles.Tree> savedVolumes = new HashMap<>();
@@ -50,13 +51,13 @@ final class OpenVolumes implements Closeable {
   private @Nullable Repository repository;
   private @Nullable BackupFiles backupFiles;
 
-  private OpenVolumes(Connection connection, SourceOptions backups) {
+  private OpenVolumes(Connection connection, RepositoryOptions backups) {
     this.connection = connection;
     this.backups = backups;
   }
 
   /** Runs a command's work, and gives the errors of volumes their codes. */
-  static void use(Connection connection, SourceOptions backups, Work work) throws IOException {
+  static void use(Connection connection, RepositoryOptions backups, Work work) throws IOException {
     try (OpenVolumes volumes = new OpenVolumes(connection, backups)) {
       try {
         work.run(volumes);
@@ -92,10 +93,10 @@ final class OpenVolumes implements Closeable {
 
   /** Null if the command has none. */
   @Nullable Repository repository() {
-    if (repository == null && backups.repo.isGiven()) {
-      Storage storage = backups.repo.storage();
+    if (repository == null && backups.isGiven()) {
+      Storage storage = backups.storage();
       closer.register(storage::close);
-      repository = Repository.open(storage, backups.repo.options(backups::note));
+      repository = Repository.open(storage, backups.options(backups::note));
     }
     return repository;
   }

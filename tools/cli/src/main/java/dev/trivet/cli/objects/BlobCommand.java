@@ -83,18 +83,16 @@ public final class BlobCommand {
             place.key(),
             blob -> {
               Manifest manifest = blob.getManifest();
-              if (output.isJson()) {
-                output.message(blob);
-              } else if (output.isValue()) {
-                output.line(blob.getKey());
-              } else {
-                output.line(
-                    "%9s  %s  %s"
-                        .formatted(
-                            ByteSize.format(manifest.getSizeBytes()),
-                            Instant.ofEpochMilli(manifest.getModifiedMillis()),
-                            blob.getKey()));
-              }
+              output.show(
+                  () -> blob,
+                  () -> List.of(blob.getKey()),
+                  () ->
+                      output.line(
+                          "%9s  %s  %s"
+                              .formatted(
+                                  ByteSize.format(manifest.getSizeBytes()),
+                                  Instant.ofEpochMilli(manifest.getModifiedMillis()),
+                                  blob.getKey())));
             });
   }
 
