@@ -61,28 +61,13 @@ final class ArchiveIT {
       echo root > shared/file && chmod 2775 shared && chmod 4711 large && chmod 750 .
       setfacl -m u:1234:rw,g:daemon:r nothing && setfacl -d -m u:77:rwx shared
       setcap cap_net_raw,cap_setuid+ep many/1
-      python3 -c 'import os
-      os.setxattr("large", "user.a=b%3D", bytes(range(256)))
-      os.setxattr(".", "user.root", b"r")'
+      python3 "$PROGRAMS/set_attributes.py"
       find . -depth -exec touch -h -d '2021-02-03 04:05:06.123456789' {} +
       touch -d '1960-01-01 00:00:00.25' fifo
       """;
 
-  /** Prints what is to be preserved of the current directory. */
-  private static final String DESCRIBE =
-      """
-      python3 -c 'import os, stat, sys, hashlib
-      paths = [os.path.join(d, n) for d, ds, fs in os.walk(b".") for n in ds + fs]
-      for path in sorted([b"."] + paths):
-          s = os.lstat(path)
-          line = [path, oct(s.st_mode), s.st_uid, s.st_gid, s.st_rdev, s.st_mtime_ns // 10**9]
-          if not stat.S_ISDIR(s.st_mode): line += [s.st_nlink, s.st_size, s.st_blocks * 1024 < s.st_size - 2**20]
-          if stat.S_ISLNK(s.st_mode): line.append(os.readlink(path))
-          elif sys.argv[1] == "all":
-              line += [s.st_mtime_ns] + [(n, os.getxattr(path, n)) for n in sorted(os.listxattr(path))]
-          if stat.S_ISREG(s.st_mode): line.append(hashlib.sha256(open(path, "rb").read()).hexdigest())
-          print(line)' \
-      """;
+  private static final Path PROGRAMS =
+      Path.of("src/test/resources/python/archive").toAbsolutePath();
 
   @TempDir static Path directory;
   static InProcessNode node;
@@ -307,13 +292,14 @@ final class ArchiveIT {
   }
 
   private static String describe(String tree, String detail) throws Exception {
-    return shell("cd " + tree + "\n" + DESCRIBE + detail);
+    return shell("cd " + tree + "\npython3 \"$PROGRAMS/describe.py\" " + detail);
   }
 
   private static String shell(String script) throws IOException, InterruptedException {
     Path errors = directory.resolve("errors");
     ProcessBuilder builder = new ProcessBuilder("bash", "-eo", "pipefail", "-c", script);
     builder.environment().put("PATH", directory + ":/usr/sbin:" + System.getenv("PATH"));
+    builder.environment().put("PROGRAMS", PROGRAMS.toString());
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.environment().put("TRIVET_ENDPOINTS", String.join(",", node.endpoints()));
     builder.environment().put("TRIVET_TIMEOUT", "120");

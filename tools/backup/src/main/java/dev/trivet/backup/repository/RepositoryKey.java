@@ -1,6 +1,5 @@
 package dev.trivet.backup.repository;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
