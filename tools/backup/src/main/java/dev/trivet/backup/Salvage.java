@@ -54,8 +54,7 @@ final class Salvage {
   /** Marks the lost ranges of a chunk until it is parsed. No user's data begins with it. */
   private final ByteString marker = ByteString.copyFromUtf8(UUID.randomUUID().toString());
 
-  @GuardedBy("this")
-  private final Set<String> problems = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<String> problems = new LinkedHashSet<>();
 
   Salvage(ContentReader reader) {
     this.reader = reader;

@@ -41,18 +41,14 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
 
   private final HashFunction hashing = Hashing.sipHash24(ThreadLocalRandom.current().nextLong(), 0);
 
-  @GuardedBy("this")
-  private final ScratchFile log = new ScratchFile();
+  @GuardedBy("this") private final ScratchFile log = new ScratchFile();
 
-  @GuardedBy("this")
-  private ScratchFile table = new ScratchFile();
+  @GuardedBy("this") private ScratchFile table = new ScratchFile();
 
   /** This many leading bits of a hash select its bucket. */
-  @GuardedBy("this")
-  private int bucketBits;
+  @GuardedBy("this") private int bucketBits;
 
-  @GuardedBy("this")
-  private long size;
+  @GuardedBy("this") private long size;
 
   public DiskMap() {
     table.append(new byte[BUCKET_BYTES]);
@@ -115,8 +111,7 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
     return old;
   }
 
-  @GuardedBy("this")
-  private void append(Slot slot, ByteString key, ByteString value) {
+  @GuardedBy("this") private void append(Slot slot, ByteString key, ByteString value) {
     if (key.size() > Short.MAX_VALUE) {
       throw new IllegalArgumentException("a key of " + key.size() + " bytes is too long");
     }
@@ -130,8 +125,7 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
         slot.offset(), ByteBuffer.allocate(SLOT_BYTES).putInt(slot.hash()).putLong(offset).array());
   }
 
-  @GuardedBy("this")
-  private Slot find(ByteString key) {
+  @GuardedBy("this") private Slot find(ByteString key) {
     int hash = hashing.hashBytes(key.toByteArray()).asInt() | 1;
     while (true) {
       long start = (Integer.toUnsignedLong(hash) >>> (Integer.SIZE - bucketBits)) * BUCKET_BYTES;
@@ -152,8 +146,7 @@ public final class DiskMap implements Iterable<DiskMap.Entry>, AutoCloseable {
     }
   }
 
-  @GuardedBy("this")
-  private void splitBuckets() {
+  @GuardedBy("this") private void splitBuckets() {
     ScratchFile larger = new ScratchFile();
     try {
       for (long start = 0; start < table.size(); start += BUCKET_BYTES) {

@@ -44,14 +44,11 @@ public final class ContentWriter implements AutoCloseable {
   /** Whether there are recipes that the catalog does not know. */
   private volatile boolean hasNewRecipes;
 
-  @GuardedBy("this")
-  private @Nullable ContentReader relisted;
+  @GuardedBy("this") private @Nullable ContentReader relisted;
 
-  @GuardedBy("this")
-  private List<PackFile.Frame> openPack = new ArrayList<>();
+  @GuardedBy("this") private List<PackFile.Frame> openPack = new ArrayList<>();
 
-  @GuardedBy("this")
-  private int openPackBytes;
+  @GuardedBy("this") private int openPackBytes;
 
   ContentWriter(Repository repository, RepositoryLock lock) {
     this.repository = repository;

@@ -43,14 +43,11 @@ final class Recipes implements AutoCloseable {
   private final DiskMap smallFiles = new DiskMap();
   private final DiskMap damagedFiles = new DiskMap();
 
-  @GuardedBy("this")
-  private final RecipeList.Builder unwritten = RecipeList.newBuilder();
+  @GuardedBy("this") private final RecipeList.Builder unwritten = RecipeList.newBuilder();
 
-  @GuardedBy("this")
-  private int unwrittenBytes;
+  @GuardedBy("this") private int unwrittenBytes;
 
-  @GuardedBy("this")
-  private long writtenBytes;
+  @GuardedBy("this") private long writtenBytes;
 
   Recipes(Repository repository) {
     this.repository = repository;

@@ -60,8 +60,7 @@ public final class SiteBench {
   private final List<Site.Visitor> visitors;
 
   /** The problems of the running row. */
-  @GuardedBy("this")
-  private SiteBenchRow.Builder problems = SiteBenchRow.newBuilder();
+  @GuardedBy("this") private SiteBenchRow.Builder problems = SiteBenchRow.newBuilder();
 
   private SiteBench(SiteLoad load, List<Path> replicas) {
     this.load = load;

@@ -45,8 +45,7 @@ final class StandbyFollowCommand extends ClientAction {
   @Option(names = "--once", description = "Apply the newest backup, and exit.")
   private boolean isOnce;
 
-  @GuardedBy("this")
-  private final FollowerReport.Builder report = FollowerReport.newBuilder();
+  @GuardedBy("this") private final FollowerReport.Builder report = FollowerReport.newBuilder();
 
   private BackupListing listing = BackupListing.getDefaultInstance();
 

@@ -74,8 +74,7 @@ final class TreeTransfer {
   private final LocalTree tree;
   private final ProgressBar progress;
 
-  @GuardedBy("this")
-  private final TransferSummary.Builder summary = TransferSummary.newBuilder();
+  @GuardedBy("this") private final TransferSummary.Builder summary = TransferSummary.newBuilder();
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {
