@@ -22,12 +22,17 @@ final class ScriptedChanges extends GrantedSessions {
     this.script = script;
   }
 
-  /** Success: what each operation leaves of the inode that it is about. */
+  /** Success: what each operation leaves of its inode, with which a reservation begins. */
   static MutateResponse done(MutateRequest request, Function<Operation, Attributes> attributes) {
     MutateResponse.Builder answer = MutateResponse.newBuilder();
     for (Operation operation : request.getOperationsList()) {
-      answer.addResults(
-          OperationResult.newBuilder().setAttributes(attributes.apply(operation)).build());
+      Attributes inode = attributes.apply(operation);
+      OperationResult.Builder result = answer.addResultsBuilder();
+      if (operation.hasReserveInodes()) {
+        result.setFirstInode(inode.getInode());
+      } else {
+        result.setAttributes(inode);
+      }
     }
     return answer.build();
   }

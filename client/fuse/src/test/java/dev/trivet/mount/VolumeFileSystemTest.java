@@ -86,11 +86,14 @@ final class VolumeFileSystemTest {
 
   @Test
   void aFileWhoseMakingIsAnsweredWithAnErrorIsNotOpen() throws Exception {
+    // The first file reserves the inode numbers, for which the second would otherwise wait.
+    assertThat(answer(Opcode.CREATE, ROOT, body(18).put(16, (byte) 'e'))).isZero();
     ByteBuffer create = body(18).put(16, (byte) 'f');
 
     assertThat(answerInSilence(Opcode.CREATE, ROOT, create)).isEqualTo(Errno.EIO);
 
-    assertThat(files.find(MADE)).isNull();
+    assertThat(files.find(MADE)).isNotNull();
+    assertThat(files.find(MADE + 1)).isNull();
   }
 
   @Test
@@ -153,16 +156,14 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void beforeFeatureLevelOneFallocateOnlyChecksTheRoom() throws Exception {
+  void theClusterDecidesAFallocateThatMayNotFit() throws Exception {
     var _ = openFile();
     setQuotaUsedUp();
     fileSystem.writeBackOld();
-    assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isEqualTo(Errno.ENOSPC);
-    setAvailableDiskBytes(1000);
 
     assertThat(answer(Opcode.FALLOCATE, MADE, body(32).putLong(16, 100))).isZero();
 
-    assertThat(cluster.requests().getLast().getOperations(0).hasWrite()).isTrue();
+    assertThat(cluster.requests().getLast().getOperations(0).hasAllocate()).isTrue();
   }
 
   @Test
