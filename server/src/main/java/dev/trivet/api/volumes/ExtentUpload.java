@@ -93,7 +93,9 @@ final class ExtentUpload
 
   /** Authorizes the caller, and waits for an upload permit. */
   void begin(long sessionId, long maxBytes) {
-    if (!isLiveHere(sessionId)) {
+    boolean isFull = space.isAtSoftLimit();
+    // On a full disk the session's lease decides, which a node that lags may not know yet.
+    if (isFull || !isLiveHere(sessionId)) {
       Calls.awaitBarrier(log.readBarrier());
     }
     boolean isOfMount;
@@ -103,7 +105,7 @@ final class ExtentUpload
       volume = session.getVolume();
       isOfMount = session.hasLease();
     }
-    if (isOfMount && space.isAtSoftLimit()) {
+    if (isOfMount && isFull) {
       // A mount stops accepting data at that limit, so it has promised to store this.
       upload = extents.beginInReserve();
     } else {
