@@ -10,8 +10,7 @@ import java.util.stream.Stream;
  */
 public enum CommandGroup {
   INSTALL("Install and run", "swarm", "demo", "serve", "volume-plugin", "csi"),
-  VOLUMES("Volumes", "volume", "mount", "umount"),
-  OBJECTS("Buckets and objects", "bucket", "blob"),
+  STORAGE("Volumes and buckets", "volume", "mount", "umount", "bucket", "blob"),
   OPERATE(
       "Operate and back up",
       "cluster",
