@@ -36,6 +36,8 @@ fill_memory() {
   used=$(kubectl describe node n1 | awk '$1 == "memory" {print $2}' | numfmt --from=auto)
   MEMORY=$((all - used - (1 << 20))) create_writer big 1
   await_writer big
+  # Kubelet reports the container's id some time after its start.
+  kubectl wait --for=condition=Ready pod/big-0
 }
 
 require_no_preemption() {
@@ -73,7 +75,7 @@ test_released_chart() {
   helm rollback trivet -n trivet --wait --timeout 10m
   NEW_IMAGE=$released within 180 "only those of 0.6.0 run" are_upgraded
   require_no_failed_commit
-  [[ $(containers) == "$before" ]] || fail "the way back restarted an application"
+  [[ $(containers) == "$before" ]] || fail "the way back restarted an application: $before became $(containers)"
   test_upgrade
   require_no_preemption
   within 90 "an existing volume records its claim" prints default/site trivet volume ls
