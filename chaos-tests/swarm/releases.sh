@@ -75,13 +75,13 @@ build_release() {
   on 1 save -o "$archive" "$2"
 }
 
-runs_new_image() { [[ $(on 1 service inspect -f '{{index .Spec.Labels "com.docker.stack.image"}}' trivet_node-{1,2,3} trivet-driver_agent | sort -u) == "$image" ]]; }
+runs_image() { [[ $(on 1 service inspect -f '{{index .Spec.Labels "com.docker.stack.image"}}' trivet_node-{1,2,3} trivet-driver_agent | sort -u) == "$1" ]]; }
 has_new_database() { [[ $(container_of 1 postgres_db) != *"$1"* ]] && sql 'select 1'; } # has_new_database FORMER_CONTAINER
 upgrade_as_printed() { # while the database commits
   local level database
   printed how-to/upgrade.md 'On a swarm' 1 | shell_on 1 || fail "the manual's upgrade failed"
   require_no_failed_commit
-  runs_new_image || fail "a service still has the old image"
+  runs_image "$image" || fail "a service still has the old image"
   level=$(sed -n "s/^| ${image#*:} | [^|]* | \([0-9]*\) |.*/\1/p" "$home/docs/how-to/upgrade.md")
   wrapped swarm status -o json >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
   grep -q "\"feature_level\":$level\b" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
@@ -120,6 +120,19 @@ test_upgrade() {
   start_commits
   stops_at_broken_image
   upgrade_as_printed
+  require_only_ssh 1 2 3
+}
+
+test_way_back() {
+  install_release 2d0479d5 trivet:0.6.0
+  ensure_postgres
+  start_commits
+  in_image swarm upgrade --no-finalize --image "$image" || fail "the upgrade failed"
+  runs_image "$image" || fail "a service still has the old image"
+  wrapped swarm upgrade --no-finalize --image trivet:0.6.0 || fail "the way back failed"
+  runs_image trivet:0.6.0 || fail "a service still has the new image"
+  require_no_failed_commit
+  wrapped swarm status || fail "the status of 0.6.0 finds a problem"
   require_only_ssh 1 2 3
 }
 
