@@ -247,7 +247,8 @@ public final class Plants {
         List.of(
             Edit.atReturn(
                 "dev.trivet.state.volumes.sharing.ChangeFeeds",
-                "feed(Ldev/trivet/store/Rows;Ldev/trivet/proto/log/SessionRecord;J)"
+                "changes(Ldev/trivet/store/Rows;Ldev/trivet/proto/log/SessionRecord;"
+                    + "Ldev/trivet/proto/sharing/VolumeMounts;J)"
                     + "Ldev/trivet/proto/sharing/ChangeFeed$Builder;",
                 code -> planted(code, "withoutForeignNames"))),
         new Plant.Hunt(
