@@ -68,7 +68,9 @@ final class HelpTest {
 
     assertThat(help)
         .containsSubsequence(
-            "Install and run:\n  swarm ", "Volumes and buckets:\n  volume ", "Key-value store:\n  get ");
+            "Install and run:\n  swarm ",
+            "Volumes and buckets:\n  volume ",
+            "Key-value store:\n  get ");
     for (CommandLine command : root.getSubcommands().values()) {
       assertThat(
               help.lines().filter(line -> line.matches("  " + command.getCommandName() + "[ ,].*")))
