@@ -133,10 +133,9 @@ final class SchedulingRules {
 
   private static boolean createsRunner(JavaCodeUnit method) {
     return method.getCallsFromSelf().stream()
-        .anyMatch(
-            call ->
-                call.getTargetOwner().getSimpleName().equals("DutyRunner")
-                    && Set.of("standalone", "<init>").contains(call.getName()));
+        .anyMatch(call ->
+            call.getTargetOwner().getSimpleName().equals("DutyRunner")
+                && Set.of("standalone", "<init>").contains(call.getName()));
   }
 
   private static String topLevelName(JavaClass type) {

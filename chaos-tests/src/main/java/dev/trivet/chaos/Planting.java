@@ -42,10 +42,9 @@ public interface Planting {
   static Planting here() {
     return ServiceLoader.load(Planting.class)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "--inject-bug: this distribution has no bugs to plant; a checkout of the source"
-                        + " has: chaos-tests/run chaos --inject-bug NAME"));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "--inject-bug: this distribution has no bugs to plant; a checkout of the source"
+                    + " has: chaos-tests/run chaos --inject-bug NAME"));
   }
 }

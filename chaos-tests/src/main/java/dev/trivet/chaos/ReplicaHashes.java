@@ -84,17 +84,15 @@ final class ReplicaHashes {
     List<Replicas.Digest> digests = new ArrayList<>();
     newest
         .keySet()
-        .forEach(
-            node ->
-                ask(node, common, end)
-                    .ifPresent(
-                        hash ->
-                            digests.add(
-                                new Replicas.Digest(
-                                    node.name(),
-                                    hash.getHashRevision(),
-                                    hash.getCompactRevision(),
-                                    hash.getHash()))));
+        .forEach(node ->
+            ask(node, common, end)
+                .ifPresent(hash ->
+                    digests.add(
+                        new Replicas.Digest(
+                            node.name(),
+                            hash.getHashRevision(),
+                            hash.getCompactRevision(),
+                            hash.getHash()))));
     return digests;
   }
 

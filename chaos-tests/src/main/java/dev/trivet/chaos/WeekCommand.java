@@ -156,13 +156,10 @@ public final class WeekCommand implements Callable<Integer> {
   private static boolean foundAllPlants(List<Judgement> judgements) {
     List<String> missed =
         INVARIANTS.stream()
-            .filter(
-                name ->
-                    judgements.stream()
-                        .noneMatch(
-                            each ->
-                                each.checker().startsWith(name)
-                                    && each.outcome() == Outcome.BROKEN))
+            .filter(name ->
+                judgements.stream()
+                    .noneMatch(each ->
+                        each.checker().startsWith(name) && each.outcome() == Outcome.BROKEN))
             .toList();
     System.out.println(
         missed.isEmpty()

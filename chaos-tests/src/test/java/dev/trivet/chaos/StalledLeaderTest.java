@@ -100,9 +100,8 @@ final class StalledLeaderTest {
           node.local().shim().trouble(STANDS_STILL);
         }
         long longer = TIME_TO_LIVE.multipliedBy(2).toMillis();
-        assertThatThrownBy(
-                () ->
-                    volumes.withDeadlineAfter(longer, TimeUnit.MILLISECONDS).renewSession(renewal))
+        assertThatThrownBy(() ->
+                volumes.withDeadlineAfter(longer, TimeUnit.MILLISECONDS).renewSession(renewal))
             .isInstanceOf(StatusRuntimeException.class);
         for (Node node : nodes.nodes()) {
           node.local().shim().heal();

@@ -155,13 +155,11 @@ final class ChangedBytesTest {
     await()
         .atMost(PATIENCE)
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              List<BackupPart> parts = new ArrayList<>();
-              new BackupCalls(node.client).readRows(false, List.of(), null, parts::add);
-              return parts.stream().mapToLong(part -> part.getChunk().getRows().size()).sum()
-                  < 1 << 20;
-            });
+        .until(() -> {
+          List<BackupPart> parts = new ArrayList<>();
+          new BackupCalls(node.client).readRows(false, List.of(), null, parts::add);
+          return parts.stream().mapToLong(part -> part.getChunk().getRows().size()).sum() < 1 << 20;
+        });
   }
 
   private List<RangeStep.Kind> rangeSteps(BackupNode node) {

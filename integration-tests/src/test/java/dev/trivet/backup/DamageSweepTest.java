@@ -355,16 +355,15 @@ final class DamageSweepTest {
   private static List<Damage> damages(Map<String, byte[]> files) {
     List<Damage> all = new ArrayList<>();
     new TreeMap<>(files)
-        .forEach(
-            (name, file) -> {
-              IntStream flips =
-                  name.startsWith("packs/")
-                      ? IntStream.of(20, file.length / 4, file.length / 2, file.length * 3 / 4)
-                      : IntStream.of(file.length / 2);
-              flips.forEach(at -> all.add(new Damage(name, "flip", at, at + 1)));
-              all.add(new Damage(name, "truncate", file.length / 2, file.length));
-              all.add(new Damage(name, "remove", 0, file.length));
-            });
+        .forEach((name, file) -> {
+          IntStream flips =
+              name.startsWith("packs/")
+                  ? IntStream.of(20, file.length / 4, file.length / 2, file.length * 3 / 4)
+                  : IntStream.of(file.length / 2);
+          flips.forEach(at -> all.add(new Damage(name, "flip", at, at + 1)));
+          all.add(new Damage(name, "truncate", file.length / 2, file.length));
+          all.add(new Damage(name, "remove", 0, file.length));
+        });
     return all;
   }
 

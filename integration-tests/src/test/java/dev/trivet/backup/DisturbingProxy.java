@@ -237,9 +237,8 @@ final class DisturbingProxy implements AutoCloseable {
   private Reply list(String prefix, String after) {
     NavigableMap<String, Stored> shown = new TreeMap<>(objects);
     stale.forEach((key, entry) -> show(shown, key, entry.shown()));
-    stale.replaceAll(
-        (key, entry) ->
-            key.startsWith(prefix) ? new Stale(entry.shown(), entry.listings() - 1) : entry);
+    stale.replaceAll((key, entry) ->
+        key.startsWith(prefix) ? new Stale(entry.shown(), entry.listings() - 1) : entry);
     stale.values().removeIf(entry -> entry.listings() == 0);
     List<Map.Entry<String, Stored>> page =
         shown.tailMap(after, false).entrySet().stream()

@@ -28,11 +28,10 @@ final class EmbeddedSftpServer implements AutoCloseable {
     server.setHost("127.0.0.1");
     server.setKeyPairProvider(hostKey);
     server.setPublickeyAuthenticator(null);
-    server.setPasswordAuthenticator(
-        (_, given, _) -> {
-          logins.incrementAndGet();
-          return given.equals(password);
-        });
+    server.setPasswordAuthenticator((_, given, _) -> {
+      logins.incrementAndGet();
+      return given.equals(password);
+    });
     server.setFileSystemFactory(new VirtualFileSystemFactory(directory));
     server.setSubsystemFactories(List.of(new SftpSubsystemFactory()));
     server.start();

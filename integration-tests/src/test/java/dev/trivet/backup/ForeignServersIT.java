@@ -143,11 +143,10 @@ final class ForeignServersIT {
             .start();
     processes.add(process);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(TestCluster.offline("backup ls" + sftpRepo()).err())
-                    .as(Files.readString(log))
-                    .contains("no backup repository"));
+        .untilAsserted(() ->
+            assertThat(TestCluster.offline("backup ls" + sftpRepo()).err())
+                .as(Files.readString(log))
+                .contains("no backup repository"));
   }
 
   private String sftpRepo() {

@@ -40,10 +40,9 @@ final class GroupedReadsTest {
       }
       BackupsGrpc.BackupsBlockingStub stub = BackupsGrpc.newBlockingStub(node.client.channel());
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(stub.readExtents(request.build()).getDataList())
-                      .containsExactly(content(0), content(1), content(2)));
+          .untilAsserted(() ->
+              assertThat(stub.readExtents(request.build()).getDataList())
+                  .containsExactly(content(0), content(1), content(2)));
 
       Files.write(files.get(1), new byte[BYTES]);
       assertThat(stub.readExtents(request.build()).getDataList()).containsExactly(content(0));

@@ -145,13 +145,11 @@ final class IncompleteBackupIT {
       assertThat(fresh.files("db"))
           .containsOnly(entry("dir/large", text(2, SIZE)), entry("dir/small", "small"));
       await()
-          .until(
-              () ->
-                  fresh
-                          .attempt(
-                              "backup create --no-encryption --repo " + directory.resolve("next"))
-                          .code()
-                      == 0);
+          .until(() ->
+              fresh
+                      .attempt("backup create --no-encryption --repo " + directory.resolve("next"))
+                      .code()
+                  == 0);
     }
   }
 

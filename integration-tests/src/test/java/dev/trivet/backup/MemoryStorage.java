@@ -81,13 +81,12 @@ final class MemoryStorage implements Storage {
     if (directory.equals("data")) {
       listedData.get().forEach(visitor);
     }
-    files.forEach(
-        (name, file) -> {
-          if (name.startsWith(directory + "/")) {
-            visitor.accept(
-                new Entry(name, file.length, directory.equals("backups") ? backupMillis : 0));
-          }
-        });
+    files.forEach((name, file) -> {
+      if (name.startsWith(directory + "/")) {
+        visitor.accept(
+            new Entry(name, file.length, directory.equals("backups") ? backupMillis : 0));
+      }
+    });
   }
 
   @Override

@@ -32,18 +32,18 @@ final class OpenSshServer implements AutoCloseable {
     }
     String config =
         """
-    ListenAddress %1$s
-    HostKey %2$s/host-ed25519
-    HostKey %2$s/host-ecdsa
-    AuthorizedKeysFile %2$s/authorized_keys
-    AuthenticationMethods publickey
-    PidFile none
-    StrictModes no
-    UsePAM yes
-    DisableForwarding yes
-    Subsystem sftp internal-sftp
-    ForceCommand internal-sftp -d %2$s
-    """
+        ListenAddress %1$s
+        HostKey %2$s/host-ed25519
+        HostKey %2$s/host-ecdsa
+        AuthorizedKeysFile %2$s/authorized_keys
+        AuthenticationMethods publickey
+        PidFile none
+        StrictModes no
+        UsePAM yes
+        DisableForwarding yes
+        Subsystem sftp internal-sftp
+        ForceCommand internal-sftp -d %2$s
+        """
             .formatted(address, directory);
     Path log = directory.resolve("sshd.log");
     process =

@@ -83,7 +83,8 @@ final class Postgres implements AutoCloseable {
           select sum(abalance) total from pgbench_accounts
           union all select sum(tbalance) from pgbench_tellers
           union all select sum(bbalance) from pgbench_branches
-          union all select sum(delta) from pgbench_history) totals""";
+          union all select sum(delta) from pgbench_history) totals\
+        """;
     assertThat(query(sums)).isEqualTo("1");
     assertThat(query("select count(*) from pgbench_accounts")).isEqualTo("100000");
   }

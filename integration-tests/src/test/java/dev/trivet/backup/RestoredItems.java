@@ -60,11 +60,10 @@ record RestoredItems(Map<String, ByteString> items, List<String> lost) {
     } else {
       try (LocalExport export = new LocalExport(repository, backup, directory, fail)) {
         report =
-            unlessNothing(
-                () ->
-                    section.getKind() == Section.Kind.BUCKET
-                        ? export.blobs(section.getName(), List.of("/"))
-                        : export.keys());
+            unlessNothing(() ->
+                section.getKind() == Section.Kind.BUCKET
+                    ? export.blobs(section.getName(), List.of("/"))
+                    : export.keys());
       }
     }
     Map<String, ByteString> items = inDirectory(section, directory);

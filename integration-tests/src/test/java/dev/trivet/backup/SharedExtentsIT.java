@@ -158,14 +158,13 @@ final class SharedExtentsIT {
     // The pack is written before the command that moves the blobs into it, which a scrub sees.
     await()
         .pollInterval(Duration.ofMillis(500))
-        .until(
-            () -> {
-              long extents = node.client.scrubs().status().getMembers(0).getTotalExtents();
-              if (extents == 0) {
-                var _ = node.client.scrubs().start(0);
-              }
-              return extents > 0;
-            });
+        .until(() -> {
+          long extents = node.client.scrubs().status().getMembers(0).getTotalExtents();
+          if (extents == 0) {
+            var _ = node.client.scrubs().start(0);
+          }
+          return extents > 0;
+        });
   }
 
   private static boolean isSetAside(Path file) {

@@ -84,11 +84,10 @@ final class StandbyCommandsTest {
     }
     assertThat(standby.attempt("standby follow --once --max-lag 1s" + repo).code()).isEqualTo(7);
     await()
-        .untilAsserted(
-            () ->
-                assertThat(standby.client.cluster().status().getVerdict().getFindingsList())
-                    .map(Finding::getKind)
-                    .contains(Finding.Kind.STANDBY_FAILED, Finding.Kind.STANDBY_BEHIND));
+        .untilAsserted(() ->
+            assertThat(standby.client.cluster().status().getVerdict().getFindingsList())
+                .map(Finding::getKind)
+                .contains(Finding.Kind.STANDBY_FAILED, Finding.Kind.STANDBY_BEHIND));
     assertSecondBackup();
 
     List<Path> extents = standby.extents();

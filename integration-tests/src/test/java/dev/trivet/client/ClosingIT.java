@@ -39,10 +39,9 @@ final class ClosingIT {
         .isCompletedWithValue(ErrorCode.STOPPING);
     await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .extracting(Thread::getName)
-                    .noneMatch(name -> OURS.stream().anyMatch(name::startsWith)));
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .extracting(Thread::getName)
+                .noneMatch(name -> OURS.stream().anyMatch(name::startsWith)));
   }
 }

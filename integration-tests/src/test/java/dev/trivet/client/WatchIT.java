@@ -159,11 +159,10 @@ final class WatchIT {
   void whoObservesAnElectionGoesOnWhenNobodyCanSayForAWhileWhoLeads() throws IOException {
     CompletableFuture<SmallNode> here = new CompletableFuture<>();
     ScriptedWatches watches =
-        new ScriptedWatches(
-            (_, answers) -> {
-              here.join().refusesReads(ErrorCode.NO_LEADER);
-              answers.onNext(ScriptedWatches.events(1, "somebody else"));
-            });
+        new ScriptedWatches((_, answers) -> {
+          here.join().refusesReads(ErrorCode.NO_LEADER);
+          answers.onNext(ScriptedWatches.events(1, "somebody else"));
+        });
 
     try (SmallNode node = SmallNode.with(watches);
         TrivetClient client =
@@ -231,12 +230,11 @@ final class WatchIT {
   void aRevisionThatComesInFragmentsIsSeenAtOnce() throws IOException {
     List<Integer> sizes = new CopyOnWriteArrayList<>();
     ScriptedWatches watches =
-        new ScriptedWatches(
-            (_, answers) -> {
-              answers.onNext(ScriptedWatches.fragment(7, "a"));
-              answers.onNext(ScriptedWatches.fragment(7, "b"));
-              answers.onNext(ScriptedWatches.events(7, "c"));
-            });
+        new ScriptedWatches((_, answers) -> {
+          answers.onNext(ScriptedWatches.fragment(7, "a"));
+          answers.onNext(ScriptedWatches.fragment(7, "b"));
+          answers.onNext(ScriptedWatches.events(7, "c"));
+        });
 
     try (SmallNode node = SmallNode.with(watches);
         TrivetClient client = TrivetClient.connect(List.of(node.endpoint()));

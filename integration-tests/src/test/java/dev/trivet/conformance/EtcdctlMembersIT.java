@@ -64,10 +64,9 @@ final class EtcdctlMembersIT {
         // It may have been added before it contacted the cluster; then it joins soon.
         await()
             .atMost(READY)
-            .until(
-                () ->
-                    etcdctl.raw(asked, "member list").stream()
-                        .anyMatch(line -> line.contains(", " + lost.name() + ", ")));
+            .until(() ->
+                etcdctl.raw(asked, "member list").stream()
+                    .anyMatch(line -> line.contains(", " + lost.name() + ", ")));
         assertThat(column(etcdctl.raw(asked, "member list"), lost.name(), 5)).isEqualTo("true");
         assertThat(etcdctl.raw(asked, add).toString())
             .contains("etcdserver: Peer URLs already exists");
@@ -85,10 +84,9 @@ final class EtcdctlMembersIT {
         leader.kill();
         await()
             .atMost(READY)
-            .untilAsserted(
-                () ->
-                    assertThat(etcdctl.raw(lost.endpoint(), "get m/before --print-value-only"))
-                        .containsExactly("1"));
+            .untilAsserted(() ->
+                assertThat(etcdctl.raw(lost.endpoint(), "get m/before --print-value-only"))
+                    .containsExactly("1"));
       }
     }
   }
@@ -124,11 +122,10 @@ final class EtcdctlMembersIT {
 
         await()
             .atMost(READY)
-            .until(
-                () ->
-                    etcdctl.raw(asked, "member list").stream()
-                        .filter(line -> line.contains(", started, ") && line.endsWith(", false"))
-                        .anyMatch(line -> line.contains(", n4, ")));
+            .until(() ->
+                etcdctl.raw(asked, "member list").stream()
+                    .filter(line -> line.contains(", started, ") && line.endsWith(", false"))
+                    .anyMatch(line -> line.contains(", n4, ")));
         await().atMost(READY).until(() -> etcdctl.raw(asked, "member list").size() == 4);
         assertThat(etcdctl.raw(added.endpoint(), "get m/two-of-three --print-value-only"))
             .containsExactly("1");
@@ -172,11 +169,10 @@ final class EtcdctlMembersIT {
 
       await()
           .atMost(READY)
-          .untilAsserted(
-              () ->
-                  assertThat(etcdctl.raw(heir.endpoint(), "endpoint status"))
-                      .singleElement()
-                      .matches(EtcdctlMembersIT::leads));
+          .untilAsserted(() ->
+              assertThat(etcdctl.raw(heir.endpoint(), "endpoint status"))
+                  .singleElement()
+                  .matches(EtcdctlMembersIT::leads));
       assertThat(etcdctl.raw(leader, "endpoint status"))
           .singleElement()
           .matches(status -> !leads(status));

@@ -116,7 +116,8 @@ final class Browser implements AutoCloseable {
     String command =
         """
         {"cmd": "Emulation.setDeviceMetricsOverride",
-         "params": {"width": %d, "height": %d, "deviceScaleFactor": 1, "mobile": false}}"""
+         "params": {"width": %d, "height": %d, "deviceScaleFactor": 1, "mobile": false}}\
+        """
             .formatted(width, height);
     HttpRequest request =
         HttpRequest.newBuilder(

@@ -205,7 +205,8 @@ final class ConsoleBucketsIT {
     String policy =
         """
         {"Statement": {"Sid": "<img src=policy>", "Effect": "Allow", "Principal": "*",
-          "Action": "s3:GetObject", "Resource": "arn:aws:s3:::site/*"}}""";
+          "Action": "s3:GetObject", "Resource": "arn:aws:s3:::site/*"}}\
+        """;
     user.click("Add policy");
     user.fill("Policy", "{");
     user.click("Save");

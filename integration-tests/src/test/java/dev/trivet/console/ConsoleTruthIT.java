@@ -303,10 +303,9 @@ final class ConsoleTruthIT {
     user.click("Versions of note.txt");
 
     ConsoleUser.eventually()
-        .untilAsserted(
-            () ->
-                assertThat(user.texts("dialog td:first-child"))
-                    .containsExactly("The volume", "tuesday"));
+        .untilAsserted(() ->
+            assertThat(user.texts("dialog td:first-child"))
+                .containsExactly("The volume", "tuesday"));
     user.checksLayout("versions");
     assertThat(user.download("Download from tuesday")).asString(UTF_8).isEqualTo("old");
     user.click("Put back from tuesday");

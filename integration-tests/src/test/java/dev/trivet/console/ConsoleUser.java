@@ -80,14 +80,13 @@ final class ConsoleUser {
     fill("User", user);
     fill("Password", password);
     eventually()
-        .untilAsserted(
-            () -> {
-              String page = String.join("", texts("body"));
-              if (!page.contains(expected)) {
-                driver.findElement(By.cssSelector(".login button")).click();
-              }
-              assertThat(page).contains(expected);
-            });
+        .untilAsserted(() -> {
+          String page = String.join("", texts("body"));
+          if (!page.contains(expected)) {
+            driver.findElement(By.cssSelector(".login button")).click();
+          }
+          assertThat(page).contains(expected);
+        });
   }
 
   /** Clicks the button or link whose label starts with this text. */
@@ -97,12 +96,11 @@ final class ConsoleUser {
 
   void fill(String label, String text) {
     eventually()
-        .untilAsserted(
-            () -> {
-              WebElement field = find("input, textarea, select", label);
-              boolean isSelect = field.getTagName().equals("select");
-              field.sendKeys(isSelect ? "" : Keys.chord(Keys.CONTROL, "a") + Keys.DELETE, text);
-            });
+        .untilAsserted(() -> {
+          WebElement field = find("input, textarea, select", label);
+          boolean isSelect = field.getTagName().equals("select");
+          field.sendKeys(isSelect ? "" : Keys.chord(Keys.CONTROL, "a") + Keys.DELETE, text);
+        });
   }
 
   void check(String label) {
@@ -250,9 +248,8 @@ final class ConsoleUser {
     return driver.manage().logs().get("browser").getAll().stream()
         .map(LogEntry::getMessage)
         // The browser also logs each call that the API rejects.
-        .filter(
-            message ->
-                !message.matches(".*/ui/(api|activity|login|download|upload).* Failed to load.*"))
+        .filter(message ->
+            !message.matches(".*/ui/(api|activity|login|download|upload).* Failed to load.*"))
         .toList();
   }
 

@@ -106,13 +106,12 @@ final class ConsoleVerdictIT {
     everybodySays("warning", NO_BACKUP);
     succeeded(cluster.run("cluster", "status", "--wait-healthy=60"));
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(user.texts(".capacity dd"))
-                    .map(text -> text.replaceAll("\\s+", " "))
-                    .hasSize(5)
-                    .startsWith(
-                        "2 KiB 1 volume", "1 MiB 1 bucket", "0 B 1 snapshot", "3 KiB 1 volume"));
+        .untilAsserted(() ->
+            assertThat(user.texts(".capacity dd"))
+                .map(text -> text.replaceAll("\\s+", " "))
+                .hasSize(5)
+                .startsWith(
+                    "2 KiB 1 volume", "1 MiB 1 bucket", "0 B 1 snapshot", "3 KiB 1 volume"));
     user.checksLayout("overview-no-backup");
     user.click("See the backups");
     user.sees("This cluster has no backup", "No backups are recorded");
@@ -220,12 +219,11 @@ final class ConsoleVerdictIT {
 
     user.open("maintenance");
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(user.texts("[aria-label=History]"))
-                    .singleElement()
-                    .asString()
-                    .contains("You do not have permission"));
+        .untilAsserted(() ->
+            assertThat(user.texts("[aria-label=History]"))
+                .singleElement()
+                .asString()
+                .contains("You do not have permission"));
     user.logIn("root", SecureCluster.PASSWORD);
   }
 
@@ -323,10 +321,8 @@ final class ConsoleVerdictIT {
 
     user.sees("The last backup is incomplete.", "The last backup is incomplete (");
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(user.texts("[aria-label=History] .badge"))
-                    .containsExactly("Incomplete"));
+        .untilAsserted(() ->
+            assertThat(user.texts("[aria-label=History] .badge")).containsExactly("Incomplete"));
     assertThat(cluster.run("cluster", "status").out()).contains("INCOMPLETE");
     user.checksLayout("backups-lost");
   }
@@ -336,28 +332,25 @@ final class ConsoleVerdictIT {
     seesVerdict(level, summary);
     String grade = level.replace("warning", "warn").replace("critical", "fail");
     eventually()
-        .untilAsserted(
-            () -> {
-              assertThat(succeeded(cluster.run("cluster", "status")).out())
-                  .containsIgnoringCase("verdict: " + level + ": ")
-                  .contains(summary);
-              CommandRun doctor = cluster.run("doctor", "--data-dir=" + directory);
-              assertThat(doctor.out().lines())
-                  .anyMatch(
-                      line -> line.matches(grade + " +verdict: .*") && line.contains(summary));
-              assertThat(doctor.out().contains("fail  verdict")).isEqualTo(grade.equals("fail"));
-            });
+        .untilAsserted(() -> {
+          assertThat(succeeded(cluster.run("cluster", "status")).out())
+              .containsIgnoringCase("verdict: " + level + ": ")
+              .contains(summary);
+          CommandRun doctor = cluster.run("doctor", "--data-dir=" + directory);
+          assertThat(doctor.out().lines())
+              .anyMatch(line -> line.matches(grade + " +verdict: .*") && line.contains(summary));
+          assertThat(doctor.out().contains("fail  verdict")).isEqualTo(grade.equals("fail"));
+        });
   }
 
   private void seesVerdict(String level, String summary) {
     user.open("");
     eventually()
-        .untilAsserted(
-            () ->
-                assertThat(user.texts(".verdict." + level + " strong"))
-                    .singleElement()
-                    .asString()
-                    .contains(summary));
+        .untilAsserted(() ->
+            assertThat(user.texts(".verdict." + level + " strong"))
+                .singleElement()
+                .asString()
+                .contains(summary));
   }
 
   private void runInAShell(String command) throws IOException, InterruptedException {

@@ -190,10 +190,9 @@ final class ConsoleVolumesIT {
       user.sees("Deleting all snapshots frees 3 KiB.", "Roll back");
       user.click("Sort by Deleting frees");
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThat(user.texts("[aria-label=Snapshots] td:nth-child(3)"))
-                      .containsExactly("3 KiB", "0 B", "0 B"));
+          .untilAsserted(() ->
+              assertThat(user.texts("[aria-label=Snapshots] td:nth-child(3)"))
+                  .containsExactly("3 KiB", "0 B", "0 B"));
       user.checksLayout("volume");
     }
 

@@ -61,7 +61,8 @@ final class FakeSwarm implements AutoCloseable {
           Json.parse(
               """
               {ID: id%1$d, Description: {Hostname: host%1$d}, Status: {State: ready},
-               Spec: {Role: manager, Availability: active, Labels: {trivet: '%1$d'}}}"""
+               Spec: {Role: manager, Availability: active, Labels: {trivet: '%1$d'}}}\
+              """
                   .formatted(server)));
     }
   }
@@ -77,7 +78,8 @@ final class FakeSwarm implements AutoCloseable {
             """
             {ID: %1$s, CreatedAt: '2020-01-03T00:00:00.5Z', UpdatedAt: '2020-01-03T00:00:00.5Z',
              Spec: {Name: %1$s, Mode: {Replicated: {Replicas: 1}},
-             TaskTemplate: {ContainerSpec: {Image: 'app:1@sha256:00', Mounts: [%2$s]}}}}"""
+             TaskTemplate: {ContainerSpec: {Image: 'app:1@sha256:00', Mounts: [%2$s]}}}}\
+            """
                 .formatted(name, mounts));
     services.put(name, service);
     return service.at("Spec");
@@ -112,7 +114,8 @@ final class FakeSwarm implements AutoCloseable {
     String container =
         """
         {Labels: {'com.docker.swarm.service.id': %s},
-         Mounts: [{Type: volume, Name: '%s', Driver: '%s', Destination: '%s', RW: true}]}"""
+         Mounts: [{Type: volume, Name: '%s', Driver: '%s', Destination: '%s', RW: true}]}\
+        """
             .formatted(service, volume.isEmpty() ? "ab".repeat(32) : volume, driver, target);
     listings.put("/" + server + "/containers/json", List.of(Json.parse(container)));
   }

@@ -221,10 +221,9 @@ final class ServiceCheckTest {
             "trivet_service_spares{service=\"web\"} 1",
             "trivet_service_holder{server=\"host1\",service=\"web\"} 1");
 
-    assertThatThrownBy(
-            () ->
-                root.volumes()
-                    .update(UpdateVolume.newBuilder().setName("spared").setShared(true).build()))
+    assertThatThrownBy(() ->
+            root.volumes()
+                .update(UpdateVolume.newBuilder().setName("spared").setShared(true).build()))
         .hasMessageContaining("cannot both be shared and have spares");
     assertThat(root.volumes().get("spared").getShared()).isFalse();
   }
@@ -338,12 +337,11 @@ final class ServiceCheckTest {
         SilenceReport.newBuilder().setServerId("id1").putSilentMillis("id3", 500).build();
     SilenceReport second = first.toBuilder().setServerId("id2").build();
     ConsoleUser.eventually()
-        .untilAsserted(
-            () -> {
-              var _ = services(driver).exchangeSilences(first);
-              assertThat(services(driver).exchangeSilences(second).getOthersList())
-                  .containsExactly(first);
-            });
+        .untilAsserted(() -> {
+          var _ = services(driver).exchangeSilences(first);
+          assertThat(services(driver).exchangeSilences(second).getOthersList())
+              .containsExactly(first);
+        });
 
     try (TrivetClient alice = connect().user("alice", SecureCluster.PASSWORD).connect()) {
       assertThatThrownBy(() -> services(alice).exchangeSilences(first))
@@ -505,10 +503,9 @@ final class ServiceCheckTest {
 
   private static List<String> findings(TrivetClient client) {
     return client.cluster().status().getVerdict().getFindingsList().stream()
-        .filter(
-            finding ->
-                finding.getKind() == Finding.Kind.SERVICE_AT_RISK
-                    || finding.getKind() == Finding.Kind.TOO_FEW_MANAGERS)
+        .filter(finding ->
+            finding.getKind() == Finding.Kind.SERVICE_AT_RISK
+                || finding.getKind() == Finding.Kind.TOO_FEW_MANAGERS)
         .map(Finding::getText)
         .toList();
   }

@@ -62,17 +62,16 @@ final class UsageCommandsIT {
     await()
         .atMost(Duration.ofMinutes(3))
         .pollInterval(Duration.ofSeconds(2))
-        .untilAsserted(
-            () -> {
-              assertThat(run("df"))
-                  .containsPattern("bucket +site +30 MiB +- +- +30 MiB +- +- +30 MiB\n(?s).*volume")
-                  .containsPattern("volume +db +20 MiB +8 MiB +12 MiB .* 1 GiB")
-                  .containsPattern("trash +old +20 MiB +8 MiB +12 MiB");
-              SpaceReport.Builder report = SpaceReport.newBuilder();
-              JsonFormat.parser().merge(run("df -o json"), report);
-              assertThat(report.getUsedBytes())
-                  .isCloseTo(bytesIn(cluster.dataDirectory("n1")), withinPercentage(10));
-            });
+        .untilAsserted(() -> {
+          assertThat(run("df"))
+              .containsPattern("bucket +site +30 MiB +- +- +30 MiB +- +- +30 MiB\n(?s).*volume")
+              .containsPattern("volume +db +20 MiB +8 MiB +12 MiB .* 1 GiB")
+              .containsPattern("trash +old +20 MiB +8 MiB +12 MiB");
+          SpaceReport.Builder report = SpaceReport.newBuilder();
+          JsonFormat.parser().merge(run("df -o json"), report);
+          assertThat(report.getUsedBytes())
+              .isCloseTo(bytesIn(cluster.dataDirectory("n1")), withinPercentage(10));
+        });
     assertThat(run("bucket ls")).containsPattern("site +0 +30 MiB +30 MiB");
   }
 
@@ -86,13 +85,12 @@ final class UsageCommandsIT {
 
       await()
           .pollInSameThread()
-          .untilAsserted(
-              () -> {
-                for (int i = 0; i < 20; i++) {
-                  files.write(inode, "line");
-                }
-                assertThat(run("top")).containsPattern("USED BY\nvolume +busy .* shop_db\n");
-              });
+          .untilAsserted(() -> {
+            for (int i = 0; i < 20; i++) {
+              files.write(inode, "line");
+            }
+            assertThat(run("top")).containsPattern("USED BY\nvolume +busy .* shop_db\n");
+          });
     }
   }
 

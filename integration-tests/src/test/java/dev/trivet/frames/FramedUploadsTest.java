@@ -107,16 +107,15 @@ final class FramedUploadsTest extends FramePorts {
             .create(CreateVolumeRequest.newBuilder().setName("volume-" + session).build())
             .getName();
     var _ =
-        cluster.whenLed(
-            () ->
-                VolumesGrpc.newBlockingStub(root.channel())
-                    .openSession(
-                        OpenSessionRequest.newBuilder()
-                            .setVolume(volume)
-                            .setHolder("test")
-                            .setSessionId(session)
-                            .setTtlMillis(600_000)
-                            .build()));
+        cluster.whenLed(() ->
+            VolumesGrpc.newBlockingStub(root.channel())
+                .openSession(
+                    OpenSessionRequest.newBuilder()
+                        .setVolume(volume)
+                        .setHolder("test")
+                        .setSessionId(session)
+                        .setTtlMillis(600_000)
+                        .build()));
   }
 
   @Test
@@ -131,10 +130,8 @@ final class FramedUploadsTest extends FramePorts {
 
     assertThat(grpcUploads()).isEqualTo(calls);
     await()
-        .until(
-            () ->
-                betweenNodes(ExtentService::framedBytes)
-                    >= framed + 2L * IntStream.of(sizes).sum());
+        .until(() ->
+            betweenNodes(ExtentService::framedBytes) >= framed + 2L * IntStream.of(sizes).sum());
   }
 
   @Test
@@ -178,11 +175,10 @@ final class FramedUploadsTest extends FramePorts {
       for (int i = 0; i < 6; i++) {
         int size = (5 << 20) + i;
         uploads.add(
-            threads.submit(
-                () -> {
-                  assertStores(root.channel(), size);
-                  return size;
-                }));
+            threads.submit(() -> {
+              assertStores(root.channel(), size);
+              return size;
+            }));
       }
     }
     for (Future<?> upload : uploads) {
@@ -335,10 +331,8 @@ final class FramedUploadsTest extends FramePorts {
         calls +=
             http.send(request, HttpResponse.BodyHandlers.ofLines())
                 .body()
-                .filter(
-                    line ->
-                        line.startsWith("grpc_server_started_total")
-                            && line.contains("WriteExtent"))
+                .filter(line ->
+                    line.startsWith("grpc_server_started_total") && line.contains("WriteExtent"))
                 .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .sum();
       }

@@ -73,11 +73,10 @@ final class HolderReadsIT {
       cluster.stop(serving.stream().filter(node -> !node.isLeader()).findAny().orElseThrow());
       await()
           .ignoreException(StatusRuntimeException.class)
-          .until(
-              () -> {
-                check(data, inode);
-                return true;
-              });
+          .until(() -> {
+            check(data, inode);
+            return true;
+          });
     }
   }
 
@@ -85,12 +84,11 @@ final class HolderReadsIT {
     commit(cluster, List.of(FeatureLevel.raiseTo(FeatureLevel.HIGHEST)));
     List<UpdateMember> members =
         cluster.nodes.stream()
-            .map(
-                node ->
-                    UpdateMember.newBuilder()
-                        .setName(node.self.name())
-                        .setMemberId(node.self.id())
-                        .build())
+            .map(node ->
+                UpdateMember.newBuilder()
+                    .setName(node.self.name())
+                    .setMemberId(node.self.id())
+                    .build())
             .toList();
     change(
         cluster,
@@ -120,13 +118,12 @@ final class HolderReadsIT {
     commit(cluster, finishes);
     for (ApiNode node : cluster.nodes) {
       await()
-          .until(
-              () ->
-                  LongStream.range(0, 256)
-                          .mapToObj(partition -> new ExtentId(partition << 56, 0))
-                          .filter(node.extents.share())
-                          .count()
-                      == 192);
+          .until(() ->
+              LongStream.range(0, 256)
+                      .mapToObj(partition -> new ExtentId(partition << 56, 0))
+                      .filter(node.extents.share())
+                      .count()
+                  == 192);
     }
   }
 
@@ -138,12 +135,11 @@ final class HolderReadsIT {
   private static void commit(ApiCluster cluster, List<Command> commands) {
     await()
         .ignoreException(CompletionException.class)
-        .untilAsserted(
-            () ->
-                commands.stream()
-                    .map(cluster.leader().replica::propose)
-                    .toList()
-                    .forEach(CompletableFuture::join));
+        .untilAsserted(() ->
+            commands.stream()
+                .map(cluster.leader().replica::propose)
+                .toList()
+                .forEach(CompletableFuture::join));
   }
 
   private long writeFile(TrivetClient client, DataPath data) throws Exception {

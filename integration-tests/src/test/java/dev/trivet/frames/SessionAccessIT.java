@@ -270,14 +270,13 @@ final class SessionAccessIT {
       } catch (TextFormat.ParseException e) {
         throw new IllegalArgumentException(text, e);
       }
-      return outcomeOf(
-          () -> {
-            var _ =
-                isFramed
-                    ? connection.begin(method, request, deadline()).get()
-                    : ClientCalls.blockingUnaryCall(
-                        client.channel(), method, CallOptions.DEFAULT, request);
-          });
+      return outcomeOf(() -> {
+        var _ =
+            isFramed
+                ? connection.begin(method, request, deadline()).get()
+                : ClientCalls.blockingUnaryCall(
+                    client.channel(), method, CallOptions.DEFAULT, request);
+      });
     }
 
     /** Waits for the next feed. */

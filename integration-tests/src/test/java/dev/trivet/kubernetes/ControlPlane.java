@@ -142,13 +142,13 @@ final class ControlPlane implements AutoCloseable {
 
   private String configurationText() {
     return """
-        apiVersion: v1
-        kind: Config
-        clusters: [{name: test, cluster: {server: "https://%s", insecure-skip-tls-verify: true}}]
-        users: [{name: admin, user: {token: %s}}]
-        contexts: [{name: test, context: {cluster: test, user: admin}}]
-        current-context: test
-        """
+    apiVersion: v1
+    kind: Config
+    clusters: [{name: test, cluster: {server: "https://%s", insecure-skip-tls-verify: true}}]
+    users: [{name: admin, user: {token: %s}}]
+    contexts: [{name: test, context: {cluster: test, user: admin}}]
+    current-context: test
+    """
         .formatted(address, TOKEN);
   }
 

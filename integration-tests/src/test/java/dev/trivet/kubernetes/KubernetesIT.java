@@ -76,10 +76,9 @@ final class KubernetesIT {
         String past = "/api/v1/pods?limit=1&resourceVersionMatch=Exact&resourceVersion=" + first;
         await("the server has us compact")
             .atMost(PATIENCE)
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> plane.kubectl("get", "--raw=" + past))
-                        .hasMessageContaining("Expired"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> plane.kubectl("get", "--raw=" + past))
+                    .hasMessageContaining("Expired"));
       }
     }
   }
@@ -106,18 +105,16 @@ final class KubernetesIT {
     await(count + " pods, the same in the server's cache and with us")
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(
-            () -> {
-              Set<String> seen = plane.pods();
-              return seen.size() == count && seen.equals(stored(client));
-            });
+        .until(() -> {
+          Set<String> seen = plane.pods();
+          return seen.size() == count && seen.equals(stored(client));
+        });
   }
 
   private static Set<String> stored(TrivetClient client) {
     return client.keys().stream(Query.prefix(ByteString.copyFromUtf8(PODS)), 100)
-        .map(
-            pod ->
-                pod.getKey().toStringUtf8().substring(PODS.length()) + " " + pod.getModRevision())
+        .map(pod ->
+            pod.getKey().toStringUtf8().substring(PODS.length()) + " " + pod.getModRevision())
         .collect(Collectors.toCollection(TreeSet::new));
   }
 }

@@ -59,10 +59,9 @@ final class FailedAssertionsIT {
   @Test
   void aThreadOfATestThatDiesFailsIt() throws InterruptedException {
     Thread.ofPlatform()
-        .start(
-            () -> {
-              throw new IllegalStateException("the helper's work is missing");
-            })
+        .start(() -> {
+          throw new IllegalStateException("the helper's work is missing");
+        })
         .join();
 
     assertThatThrownBy(FailedAssertions::requireNone).hasMessageContaining("the helper's work");

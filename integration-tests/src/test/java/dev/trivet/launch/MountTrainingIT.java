@@ -33,10 +33,9 @@ final class MountTrainingIT {
 
       assertThat(commits).isOne();
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(client.volumes().get("database").getUsedBytes())
-                      .isEqualTo((9 << 20) + 8192));
+          .untilAsserted(() ->
+              assertThat(client.volumes().get("database").getUsedBytes())
+                  .isEqualTo((9 << 20) + 8192));
     }
   }
 

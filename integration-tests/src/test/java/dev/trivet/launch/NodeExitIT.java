@@ -87,10 +87,9 @@ final class NodeExitIT {
       var _ = NodeExit.install(Duration.ofSeconds(5), LogOptions.Format.text);
       switch (arguments[0]) {
         case "uncaught" ->
-            Thread.startVirtualThread(
-                () -> {
-                  throw new AssertionError("as the test wants it");
-                });
+            Thread.startVirtualThread(() -> {
+              throw new AssertionError("as the test wants it");
+            });
         case "swallowed" -> {
           var _ = CompletableFuture.runAsync(Failing::exhaust);
         }

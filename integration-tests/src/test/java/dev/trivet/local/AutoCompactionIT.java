@@ -44,10 +44,8 @@ final class AutoCompactionIT {
 
       Query old = Query.key(ByteString.copyFromUtf8("key")).revision(first);
       await()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> client.keys().range(old))
-                      .hasMessageContaining("compacted"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.keys().range(old)).hasMessageContaining("compacted"));
       assertThat(client.keys().get("key").orElseThrow().getValue().toStringUtf8()).isEqualTo("new");
       assertThat(client.cluster().status().getMembers(0).getHasAutoCompaction()).isTrue();
     }

@@ -124,12 +124,11 @@ final class ClockJumpIT {
     await()
         .during(duration)
         .atMost(duration.plus(PATIENCE))
-        .untilAsserted(
-            () -> {
-              written.add(client.keys().put(WRITTEN, WRITTEN).getHeader().getRevision());
-              assertThat(isGone("long")).isFalse();
-              assertThat(isGone("attended")).isFalse();
-            });
+        .untilAsserted(() -> {
+          written.add(client.keys().put(WRITTEN, WRITTEN).getHeader().getRevision());
+          assertThat(isGone("long")).isFalse();
+          assertThat(isGone("attended")).isFalse();
+        });
   }
 
   private void setClock(String node, Duration ahead) throws IOException, InterruptedException {

@@ -49,10 +49,9 @@ final class ForeignFolderIT {
 
         await()
             .atMost(READY)
-            .untilAsserted(
-                () ->
-                    assertThat(Files.readString(foreign.logFile()))
-                        .contains("to another cluster than this node's data directory"));
+            .untilAsserted(() ->
+                assertThat(Files.readString(foreign.logFile()))
+                    .contains("to another cluster than this node's data directory"));
         assertThat(foreign.isReady()).isFalse();
         for (NodeProcess node : ours.nodes().subList(0, 2)) {
           put(node, OURS);

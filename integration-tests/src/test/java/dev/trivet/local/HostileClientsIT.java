@@ -178,12 +178,11 @@ final class HostileClientsIT {
       }
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  !node.isRunning()
-                      || Files.readString(node.logFile())
-                          .substring(logStart)
-                          .contains("do not read their responses"));
+          .until(() ->
+              !node.isRunning()
+                  || Files.readString(node.logFile())
+                      .substring(logStart)
+                      .contains("do not read their responses"));
 
       var reader = WatchGrpc.newBlockingV2Stub(newChannel(channels)).watch();
       assertThat(reader.write(request)).isTrue();

@@ -211,11 +211,10 @@ final class LauncherIT {
 
     await()
         .atMost(PATIENCE)
-        .until(
-            () -> {
-              var _ = client.keys().put(text("read/once"), text("again"));
-              return !watch.isAlive();
-            });
+        .until(() -> {
+          var _ = client.keys().put(text("read/once"), text("again"));
+          return !watch.isAlive();
+        });
 
     assertThat(output(watch)).isEqualTo("PUT\tread/once\tagain\n");
   }

@@ -68,14 +68,13 @@ final class NodeProcessIT {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertThat(node.logFile())
-                      .content()
-                      .contains("  clients  " + node.endpoint())
-                      .contains("  data     " + node.folder())
-                      .contains("  role     leader in term ")
-                      .contains("  next     trivet cluster status --endpoints " + node.endpoint()));
+          .untilAsserted(() ->
+              assertThat(node.logFile())
+                  .content()
+                  .contains("  clients  " + node.endpoint())
+                  .contains("  data     " + node.folder())
+                  .contains("  role     leader in term ")
+                  .contains("  next     trivet cluster status --endpoints " + node.endpoint()));
     }
   }
 

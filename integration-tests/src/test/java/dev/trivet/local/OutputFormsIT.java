@@ -439,14 +439,13 @@ final class OutputFormsIT {
     int[] code = {-1};
     Thread command =
         Thread.ofPlatform()
-            .start(
-                () ->
-                    code[0] =
-                        Cli.execute(
-                            Cli.commandLineFor(arguments)
-                                .setOut(new PrintWriter(out))
-                                .setErr(new PrintWriter(err)),
-                            arguments));
+            .start(() ->
+                code[0] =
+                    Cli.execute(
+                        Cli.commandLineFor(arguments)
+                            .setOut(new PrintWriter(out))
+                            .setErr(new PrintWriter(err)),
+                        arguments));
     if (words.getFirst().equals("lock")) {
       await().atMost(Duration.ofMinutes(1)).until(() -> out.toString().contains("\n"));
       command.interrupt();

@@ -70,9 +70,8 @@ final class RecoverElsewhereIT {
       assertThat(recover(cluster, data, options, 1)).contains("in use", "next: stop the node");
       await()
           .atMost(READY)
-          .until(
-              () ->
-                  CommandRun.of("cluster", "add", "n2", "--endpoints", moved.client()).code() == 0);
+          .until(() ->
+              CommandRun.of("cluster", "add", "n2", "--endpoints", moved.client()).code() == 0);
       cluster.awaitReady(READY);
 
       try (TrivetClient client = TestClients.connect(List.of(second.endpoint()))) {

@@ -48,17 +48,16 @@ final class SnapshotOnThreeNodesIT {
 
     try (LocalCluster cluster = start("new");
         TrivetClient client = TestClients.connect(cluster.endpoints())) {
-      assertThatThrownBy(
-              () ->
-                  client
-                      .snapshots()
-                      .restore(
-                          file,
-                          rows -> {
-                            if (rows > 0) {
-                              throw new IllegalStateException("cut off");
-                            }
-                          }))
+      assertThatThrownBy(() ->
+              client
+                  .snapshots()
+                  .restore(
+                      file,
+                      rows -> {
+                        if (rows > 0) {
+                          throw new IllegalStateException("cut off");
+                        }
+                      }))
           .hasMessage("cut off");
       assertThatThrownBy(() -> client.keys().put(put(1, 1)))
           .isInstanceOfSatisfying(

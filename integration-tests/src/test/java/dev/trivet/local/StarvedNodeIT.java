@@ -97,10 +97,8 @@ final class StarvedNodeIT {
 
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    failedChecks.get() > 1
-                        || (readyResponses.get() >= 20 && passedChecks.get() >= 3));
+            .until(() ->
+                failedChecks.get() > 1 || (readyResponses.get() >= 20 && passedChecks.get() >= 3));
         assertThat(failedChecks).as("failed health checks in a row").hasValueLessThan(2);
         awaitHealthy(client, missedIndex);
       } finally {

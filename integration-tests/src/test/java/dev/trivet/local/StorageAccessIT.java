@@ -163,15 +163,13 @@ final class StorageAccessIT {
       assertDenied(() -> other.mutate(MutateRequest.newBuilder().setSessionId(id).build()));
       assertDenied(
           () -> other.closeSession(CloseSessionRequest.newBuilder().setSessionId(id).build()));
-      assertDenied(
-          () ->
-              other.getAttributes(
-                  GetAttributesRequest.newBuilder().setSessionId(id).setInode(1).build()));
-      assertDenied(
-          () ->
-              other
-                  .readFile(ReadFileRequest.newBuilder().setSessionId(id).setInode(1).build())
-                  .hasNext());
+      assertDenied(() ->
+          other.getAttributes(
+              GetAttributesRequest.newBuilder().setSessionId(id).setInode(1).build()));
+      assertDenied(() ->
+          other
+              .readFile(ReadFileRequest.newBuilder().setSessionId(id).setInode(1).build())
+              .hasNext());
     }
   }
 

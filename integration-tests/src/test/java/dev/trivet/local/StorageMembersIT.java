@@ -164,19 +164,18 @@ final class StorageMembersIT {
   private static void awaitRest(Cluster cluster, String voters, Integer... partitions) {
     await()
         .pollInterval(Duration.ofMillis(500))
-        .untilAsserted(
-            () -> {
-              ClusterStatusResponse status = cluster.status();
-              assertThat(status.getLayout().getMembersList())
-                  .as("%s", status)
-                  .extracting(MemberShare::getPartitions)
-                  .containsExactly(partitions);
-              assertThat(status.getMembersList())
-                  .allMatch(member -> member.getMissingExtents() == 0)
-                  .filteredOn(member -> member.getRole().equals("VOTER"))
-                  .extracting(MemberStatus::getName)
-                  .containsExactly(voters.split(" ", -1));
-            });
+        .untilAsserted(() -> {
+          ClusterStatusResponse status = cluster.status();
+          assertThat(status.getLayout().getMembersList())
+              .as("%s", status)
+              .extracting(MemberShare::getPartitions)
+              .containsExactly(partitions);
+          assertThat(status.getMembersList())
+              .allMatch(member -> member.getMissingExtents() == 0)
+              .filteredOn(member -> member.getRole().equals("VOTER"))
+              .extracting(MemberStatus::getName)
+              .containsExactly(voters.split(" ", -1));
+        });
   }
 
   /** Unlike the Java client, this cannot turn to the leader. */

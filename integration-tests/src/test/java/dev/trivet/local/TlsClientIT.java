@@ -65,12 +65,11 @@ final class TlsClientIT {
     await()
         .atMost(LIMIT)
         .ignoreExceptions()
-        .until(
-            () -> {
-              try (TrivetClient client = client(authority).connect()) {
-                return client.keys().get(text("none")).isEmpty();
-              }
-            });
+        .until(() -> {
+          try (TrivetClient client = client(authority).connect()) {
+            return client.keys().get(text("none")).isEmpty();
+          }
+        });
   }
 
   @AfterAll

@@ -228,11 +228,10 @@ final class UsersOnThreeNodesIT {
       AtomicLong left = new AtomicLong(Long.MAX_VALUE);
       await()
           .atMost(SOON)
-          .until(
-              () -> {
-                long now = carol.leases().timeToLive(lease.id(), false).getTTL();
-                return now > left.getAndSet(now);
-              });
+          .until(() -> {
+            long now = carol.leases().timeToLive(lease.id(), false).getTTL();
+            return now > left.getAndSet(now);
+          });
       assertThat(lease.lost()).isNotDone();
     }
   }

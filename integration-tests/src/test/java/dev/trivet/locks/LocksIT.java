@@ -62,16 +62,15 @@ final class LocksIT {
     for (int i = 0; i < 6; i++) {
       threads.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try (Held held = new Lock(client, "many", TTL).acquire(LIMIT)) {
-                      most.accumulateAndGet(inside.incrementAndGet(), Math::max);
-                      tokens.add(held.token());
-                      inside.decrementAndGet();
-                    } catch (InterruptedException | TimeoutException e) {
-                      throw new IllegalStateException(e);
-                    }
-                  }));
+              .start(() -> {
+                try (Held held = new Lock(client, "many", TTL).acquire(LIMIT)) {
+                  most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+                  tokens.add(held.token());
+                  inside.decrementAndGet();
+                } catch (InterruptedException | TimeoutException e) {
+                  throw new IllegalStateException(e);
+                }
+              }));
     }
     for (Thread thread : threads) {
       thread.join();
@@ -128,13 +127,12 @@ final class LocksIT {
       turns.add(
           new Lock(client, "queue", ttl)
               .acquireAsync(LIMIT)
-              .thenCompose(
-                  held -> {
-                    most.accumulateAndGet(inside.incrementAndGet(), Math::max);
-                    tokens.add(held.token());
-                    inside.decrementAndGet();
-                    return held.closeAsync();
-                  }));
+              .thenCompose(held -> {
+                most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+                tokens.add(held.token());
+                inside.decrementAndGet();
+                return held.closeAsync();
+              }));
     }
     await().atMost(LIMIT).until(() -> places("queue/") == waiters + 1);
     first.close();
@@ -166,16 +164,15 @@ final class LocksIT {
     AtomicLong placesThen = new AtomicLong(-1);
     Thread waiter =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    new Lock(client, "left", TTL).acquire(LIMIT).close();
-                  } catch (InterruptedException _) {
-                    placesThen.set(places("left/"));
-                  } catch (TimeoutException e) {
-                    throw new IllegalStateException(e);
-                  }
-                });
+            .start(() -> {
+              try {
+                new Lock(client, "left", TTL).acquire(LIMIT).close();
+              } catch (InterruptedException _) {
+                placesThen.set(places("left/"));
+              } catch (TimeoutException e) {
+                throw new IllegalStateException(e);
+              }
+            });
     await().atMost(LIMIT).until(() -> places("left/") == 2);
 
     waiter.interrupt();
@@ -205,14 +202,13 @@ final class LocksIT {
       await().atMost(LIMIT).until(() -> heard.contains("first again"));
       Thread second =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try (Leading _ = election.campaign(bytes("second"), LIMIT)) {
-                      await().atMost(LIMIT).until(() -> heard.contains("second"));
-                    } catch (InterruptedException | TimeoutException e) {
-                      throw new IllegalStateException(e);
-                    }
-                  });
+              .start(() -> {
+                try (Leading _ = election.campaign(bytes("second"), LIMIT)) {
+                  await().atMost(LIMIT).until(() -> heard.contains("second"));
+                } catch (InterruptedException | TimeoutException e) {
+                  throw new IllegalStateException(e);
+                }
+              });
       await().atMost(LIMIT).until(() -> places("office/") == 2);
 
       assertThat(election.leader().map(LocksIT::value)).contains("first again");

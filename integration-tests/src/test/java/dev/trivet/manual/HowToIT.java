@@ -159,10 +159,9 @@ final class HowToIT {
               .replace("http://worker.example.com:8080/events", receiver.url("/events")));
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(receiver.at("/events"))
-                      .anyMatch(event -> event.body().contains("new.jpg")));
+          .untilAsserted(() ->
+              assertThat(receiver.at("/events"))
+                  .anyMatch(event -> event.body().contains("new.jpg")));
     }
   }
 

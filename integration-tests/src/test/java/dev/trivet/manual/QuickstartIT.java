@@ -67,10 +67,8 @@ final class QuickstartIT {
 
       await()
           .atMost(Duration.ofMinutes(2))
-          .untilAsserted(
-              () ->
-                  Samples.assertShown(
-                      PAGE, "List the members", run(export + "\n" + blocks.get(2))));
+          .untilAsserted(() ->
+              Samples.assertShown(PAGE, "List the members", run(export + "\n" + blocks.get(2))));
       String output = run(SUDO + export + "\n" + commands);
 
       Samples.assertShown(PAGE, "Start a cluster", demo);

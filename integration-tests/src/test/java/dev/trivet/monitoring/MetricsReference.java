@@ -46,13 +46,11 @@ final class MetricsReference {
             | Metric | Meaning |
             |---|---|
             """);
-    meanings.forEach(
-        (name, meaning) -> {
-          String names = String.join(",", labels.getOrDefault(name, Set.of()));
-          page.append(
-              "| `%s` | %s |\n"
-                  .formatted(names.isEmpty() ? name : name + "{" + names + "}", meaning));
-        });
+    meanings.forEach((name, meaning) -> {
+      String names = String.join(",", labels.getOrDefault(name, Set.of()));
+      page.append(
+          "| `%s` | %s |\n".formatted(names.isEmpty() ? name : name + "{" + names + "}", meaning));
+    });
     return page.toString();
   }
 }

@@ -72,11 +72,9 @@ final class MonitoredCluster {
     String url = "http://localhost/VolumeDriver.Mount";
     await()
         .atMost(Duration.ofMinutes(3))
-        .untilAsserted(
-            () ->
-                assertThat(
-                        Programs.run("", curl, "-sd", request, "--unix-socket", "" + socket, url))
-                    .contains(mounted.toString()));
+        .untilAsserted(() ->
+            assertThat(Programs.run("", curl, "-sd", request, "--unix-socket", "" + socket, url))
+                .contains(mounted.toString()));
     return mounted;
   }
 

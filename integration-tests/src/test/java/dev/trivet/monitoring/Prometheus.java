@@ -72,10 +72,9 @@ final class Prometheus implements AutoCloseable {
   List<String> firing() throws IOException, InterruptedException {
     return query("ALERTS{alertstate=\"firing\"}").stream()
         .map(series -> series.getAsJsonObject("metric"))
-        .map(
-            labels ->
-                labels.get("alertname").getAsString()
-                    + (labels.has("instance") ? " " + labels.get("instance").getAsString() : ""))
+        .map(labels ->
+            labels.get("alertname").getAsString()
+                + (labels.has("instance") ? " " + labels.get("instance").getAsString() : ""))
         .toList();
   }
 

@@ -117,16 +117,15 @@ final class PrometheusIT {
     assertThat(empty.removeIf(query -> query.startsWith("count by (alertname)"))).isTrue();
 
     patiently()
-        .untilAsserted(
-            () -> {
-              useEveryApi();
-              for (String query : List.copyOf(empty)) {
-                if (prometheus.hasData(query)) {
-                  empty.remove(query);
-                }
-              }
-              assertThat(empty).isEmpty();
-            });
+        .untilAsserted(() -> {
+          useEveryApi();
+          for (String query : List.copyOf(empty)) {
+            if (prometheus.hasData(query)) {
+              empty.remove(query);
+            }
+          }
+          assertThat(empty).isEmpty();
+        });
     awaitFiring();
   }
 
@@ -194,9 +193,8 @@ final class PrometheusIT {
     Files.write(mounted.resolve("counted"), new byte[5000]);
 
     patiently()
-        .until(
-            () ->
-                driverValue("trivet_mount_written_bytes_total{volume=\"data\"} ") == before + 5000);
+        .until(() ->
+            driverValue("trivet_mount_written_bytes_total{volume=\"data\"} ") == before + 5000);
     assertThat(driverValue("trivet_driver_mounts ")).isOne();
     assertThat(Programs.get(cluster.driverAddress, "/other").statusCode()).isEqualTo(404);
     CommandRun taken =

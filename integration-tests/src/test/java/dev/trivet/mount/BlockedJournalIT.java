@@ -112,11 +112,10 @@ final class BlockedJournalIT {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              step.run();
-              return isDone.call();
-            });
+        .until(() -> {
+          step.run();
+          return isDone.call();
+        });
   }
 
   private static long fsyncs(TestMount mount, String path) {
@@ -143,10 +142,9 @@ final class BlockedJournalIT {
       await()
           .atMost(READY)
           .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () ->
-                  assertThat(metrics(endpoint))
-                      .contains("trivet_verdict_finding{finding=\"journal_blocked\"} 2"));
+          .untilAsserted(() ->
+              assertThat(metrics(endpoint))
+                  .contains("trivet_verdict_finding{finding=\"journal_blocked\"} 2"));
     }
     assertThat(metrics()).contains("trivet_journals{state=\"sealed\"} 1").doesNotContain(VOLUME);
     CommandRun doctor = run("root", "doctor");

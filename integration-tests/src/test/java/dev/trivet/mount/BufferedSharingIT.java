@@ -156,11 +156,10 @@ final class BufferedSharingIT {
     }
     mount.run(FileSystem::syncAll);
     await()
-        .until(
-            () -> {
-              mount.skip(Duration.ofSeconds(3));
-              return !mount.owns(mount.directory);
-            });
+        .until(() -> {
+          mount.skip(Duration.ofSeconds(3));
+          return !mount.owns(mount.directory);
+        });
     mount.channel.forgetCalls();
 
     mount
@@ -180,16 +179,15 @@ final class BufferedSharingIT {
 
     // A close leaves the return to the background while another return is running.
     await()
-        .until(
-            () -> {
-              String name = "upload-" + count.incrementAndGet();
-              long file = mount.create(name, true);
-              mount.write(file, 0, new byte[] {7});
-              mount.flush(file);
-              boolean isReturned = !mount.owns(file);
-              assertThat(other.content(name)).containsExactly(7);
-              return isReturned;
-            });
+        .until(() -> {
+          String name = "upload-" + count.incrementAndGet();
+          long file = mount.create(name, true);
+          mount.write(file, 0, new byte[] {7});
+          mount.flush(file);
+          boolean isReturned = !mount.owns(file);
+          assertThat(other.content(name)).containsExactly(7);
+          return isReturned;
+        });
   }
 
   /** Neither mount can own a file that the other has open. */

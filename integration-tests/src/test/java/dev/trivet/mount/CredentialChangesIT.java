@@ -161,12 +161,11 @@ final class CredentialChangesIT {
     await()
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              mount.write(file, 0, CONTENT);
-              mount.state.files().sync(file);
-              return mount.state.changes().uncommittedEntries() >= 5;
-            });
+        .until(() -> {
+          mount.write(file, 0, CONTENT);
+          mount.state.files().sync(file);
+          return mount.state.changes().uncommittedEntries() >= 5;
+        });
     mount.state.changes().drain();
   }
 

@@ -141,14 +141,12 @@ final class DatabaseIoIT {
       try (FileChannel channel = FileChannel.open(file)) {
         assertThat(acknowledged)
             .hasSizeGreaterThan(400)
-            .allSatisfy(
-                offset -> {
-                  ByteBuffer block =
-                      ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.nativeOrder());
-                  assertThat(channel.read(block, offset)).isEqualTo(BLOCK_BYTES);
-                  assertThat(List.of(block.getLong(0), block.getLong(BLOCK_BYTES - 8)))
-                      .containsOnly(offset);
-                });
+            .allSatisfy(offset -> {
+              ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.nativeOrder());
+              assertThat(channel.read(block, offset)).isEqualTo(BLOCK_BYTES);
+              assertThat(List.of(block.getLong(0), block.getLong(BLOCK_BYTES - 8)))
+                  .containsOnly(offset);
+            });
       }
     }
   }

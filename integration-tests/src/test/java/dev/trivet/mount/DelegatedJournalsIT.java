@@ -80,12 +80,11 @@ final class DelegatedJournalsIT {
         await()
             .pollInSameThread()
             .pollInterval(Duration.ofMillis(1))
-            .until(
-                () -> {
-                  appendToJournals(logs);
-                  node.clean();
-                  return node.cleanerCommands() >= 3;
-                });
+            .until(() -> {
+              appendToJournals(logs);
+              node.clean();
+              return node.cleanerCommands() >= 3;
+            });
         logs.forEach(log -> assertContent(log.mount, List.of(log)));
 
         appendToJournals(logs);

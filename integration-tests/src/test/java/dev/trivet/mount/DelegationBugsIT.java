@@ -97,15 +97,14 @@ final class DelegationBugsIT {
     String resource = owner.replace('.', '/') + ".class";
     AtomicInteger places = new AtomicInteger();
     ClassTransform edit =
-        ClassTransform.transformingMethodBodies(
-            (code, element) -> {
-              if (element instanceof InvokeInstruction call && call.name().equalsString(called)) {
-                places.incrementAndGet();
-                replacement.accept(code, call);
-              } else {
-                code.with(element);
-              }
-            });
+        ClassTransform.transformingMethodBodies((code, element) -> {
+          if (element instanceof InvokeInstruction call && call.name().equalsString(called)) {
+            places.incrementAndGet();
+            replacement.accept(code, call);
+          } else {
+            code.with(element);
+          }
+        });
     Path edited = directory.resolve(resource);
     Files.createDirectories(edited.getParent());
     try (InputStream original = getClass().getResourceAsStream("/" + resource)) {

@@ -157,12 +157,11 @@ final class DelegationScenarios {
   private static CompletableFuture<Void> moveOver(SharingMount from, SharingMount to) {
     Rename.Builder rename = Rename.newBuilder().setOldName(name("own")).setNewName(name("moved"));
     rename.setOldParent(from.directory).setNewParent(to.directory);
-    return inBackground(
-        () -> {
-          // The kernel looks the target up first.
-          from.run(files -> assertThat(files.lookup(to.directory, name("moved"))).isNull());
-          from.run(files -> files.rename(rename.build()));
-        });
+    return inBackground(() -> {
+      // The kernel looks the target up first.
+      from.run(files -> assertThat(files.lookup(to.directory, name("moved"))).isNull());
+      from.run(files -> files.rename(rename.build()));
+    });
   }
 
   /**

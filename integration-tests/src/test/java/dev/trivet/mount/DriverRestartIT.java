@@ -234,11 +234,10 @@ final class DriverRestartIT {
       driver.destroyForcibly().waitFor();
 
       CompletableFuture<Void> changes =
-          InProcessMounts.inBackground(
-              () -> {
-                writer.put("changed", new byte[] {3});
-                writer.run(files -> files.unlink(SharingMount.ROOT, TestMount.name("removed")));
-              });
+          InProcessMounts.inBackground(() -> {
+            writer.put("changed", new byte[] {3});
+            writer.run(files -> files.unlink(SharingMount.ROOT, TestMount.name("removed")));
+          });
       node.expireUntil(changes::isDone);
       changes.get();
       driver = startServing();

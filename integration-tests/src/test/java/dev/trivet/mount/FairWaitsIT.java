@@ -143,11 +143,10 @@ final class FairWaitsIT {
         request -> {
           if (request.getOperationsList().stream().anyMatch(each -> each.hasMakeNode())
               && rounds.incrementAndGet() < MAX_ROUNDS) {
-            onAnotherThread(
-                () -> {
-                  made.set(put(SharingMount.ROOT, STATE));
-                  fast.close(made.get());
-                });
+            onAnotherThread(() -> {
+              made.set(put(SharingMount.ROOT, STATE));
+              fast.close(made.get());
+            });
             exists.set(true);
           }
           return request;

@@ -100,16 +100,15 @@ final class FileModel {
   void endStep() {
     SortedMap<String, Seen> state = new TreeMap<>();
     paths()
-        .forEach(
-            (path, node) ->
-                state.put(
-                    path,
-                    new Seen(
-                        node,
-                        node.type | node.permissions,
-                        node.links(),
-                        node.flushedVersion,
-                        node.versions.size() - 1)));
+        .forEach((path, node) ->
+            state.put(
+                path,
+                new Seen(
+                    node,
+                    node.type | node.permissions,
+                    node.links(),
+                    node.flushedVersion,
+                    node.versions.size() - 1)));
     history.add(state);
   }
 
@@ -128,12 +127,10 @@ final class FileModel {
   boolean allows(TestMount mount) {
     SortedMap<String, Attributes> tree = mount.tree();
     Map<String, Long> contents = new HashMap<>();
-    tree.forEach(
-        (path, attributes) -> {
-          boolean isFile = FileTypes.isRegular(attributes);
-          contents.put(
-              path, fingerprint(isFile ? mount.content(attributes.getInode()) : new byte[0]));
-        });
+    tree.forEach((path, attributes) -> {
+      boolean isFile = FileTypes.isRegular(attributes);
+      contents.put(path, fingerprint(isFile ? mount.content(attributes.getInode()) : new byte[0]));
+    });
     return history.subList(durableStep, history.size()).stream()
         .anyMatch(state -> matches(state, tree, contents));
   }
@@ -142,12 +139,11 @@ final class FileModel {
       Map<String, Seen> state, Map<String, Attributes> tree, Map<String, Long> contents) {
     return state.keySet().equals(tree.keySet())
         && tree.entrySet().stream()
-            .allMatch(
-                found ->
-                    matches(
-                        Objects.requireNonNull(state.get(found.getKey())),
-                        found.getValue(),
-                        Objects.requireNonNull(contents.get(found.getKey()))));
+            .allMatch(found ->
+                matches(
+                    Objects.requireNonNull(state.get(found.getKey())),
+                    found.getValue(),
+                    Objects.requireNonNull(contents.get(found.getKey()))));
   }
 
   private static boolean matches(Seen seen, Attributes found, long content) {

@@ -56,13 +56,12 @@ final class FsyncBesideWritesTest {
     try (Database database = new Database(3, Duration.ofMillis(10))) {
       AtomicInteger fsyncs = new AtomicInteger();
       CompletableFuture<Void> checkpoints =
-          InProcessMounts.inBackground(
-              () -> {
-                while (fsyncs.get() < 1000) {
-                  database.overwrite(TABLE_PAGES / 2);
-                  database.mount.state.files().sync(database.table);
-                }
-              });
+          InProcessMounts.inBackground(() -> {
+            while (fsyncs.get() < 1000) {
+              database.overwrite(TABLE_PAGES / 2);
+              database.mount.state.files().sync(database.table);
+            }
+          });
       int throughRaft = 0;
       for (; !checkpoints.isDone(); fsyncs.incrementAndGet()) {
         throughRaft += database.commit() ? 0 : 1;
@@ -156,15 +155,13 @@ final class FsyncBesideWritesTest {
       database.propose(create.build());
 
       await()
-          .until(
-              () -> {
-                database.propose(
-                    Command.newBuilder()
-                        .setLayout(LayoutCommand.newBuilder().setFenceEpoch(1))
-                        .build());
-                return database.read(
-                    rows -> requireNonNull(Layout.partitionIn(rows, 0)).isFenced());
-              });
+          .until(() -> {
+            database.propose(
+                Command.newBuilder()
+                    .setLayout(LayoutCommand.newBuilder().setFenceEpoch(1))
+                    .build());
+            return database.read(rows -> requireNonNull(Layout.partitionIn(rows, 0)).isFenced());
+          });
 
       assertThat(database.epoch()).isZero();
       database.mount.state.changes().drain();
@@ -225,11 +222,10 @@ final class FsyncBesideWritesTest {
     void journalAnExtent() {
       await()
           .pollInSameThread()
-          .until(
-              () -> {
-                overwrite(FEW_PAGES);
-                return commit() && mount.state.journal().committedSequence() < table.sequence();
-              });
+          .until(() -> {
+            overwrite(FEW_PAGES);
+            return commit() && mount.state.journal().committedSequence() < table.sequence();
+          });
     }
 
     void assertSurvivesCrash() {

@@ -65,13 +65,11 @@ final class JournalFaultsIT {
       await()
           .pollInSameThread()
           .pollInterval(Duration.ofMillis(1))
-          .until(
-              () -> {
-                mount.write(
-                    file, 0, (last + count.incrementAndGet()).getBytes(StandardCharsets.UTF_8));
-                mount.state.files().sync(file);
-                return mount.state.changes().uncommittedEntries() >= 5;
-              });
+          .until(() -> {
+            mount.write(file, 0, (last + count.incrementAndGet()).getBytes(StandardCharsets.UTF_8));
+            mount.state.files().sync(file);
+            return mount.state.changes().uncommittedEntries() >= 5;
+          });
       mount.session().fence();
       nodes.get(0).kill();
       nodes.get(1).kill();

@@ -145,12 +145,11 @@ final class JournalIT extends InProcessMounts {
     reject("Mutate", ErrorCode.NO_LEADER);
     Thread caller =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  for (int i = 0; i < 3000; i++) {
-                    mount.make(ROOT, "d" + i, FileTypes.DIRECTORY);
-                  }
-                });
+            .start(() -> {
+              for (int i = 0; i < 3000; i++) {
+                mount.make(ROOT, "d" + i, FileTypes.DIRECTORY);
+              }
+            });
     await().atMost(EVENTUALLY).until(() -> calls("Mutate") > 4 && isAwaitingRoom(caller));
 
     assertThat(mount.state.changes().uncommittedEntries()).isEqualTo(1024);

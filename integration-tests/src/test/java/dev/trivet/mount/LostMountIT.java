@@ -101,14 +101,13 @@ final class LostMountIT extends MountedVolumes {
       AtomicBoolean isDone = new AtomicBoolean();
       AtomicInteger written = new AtomicInteger();
       CompletableFuture<Void> writer =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!isDone.get()) {
-                  int number = written.get();
-                  writeDurably(directory.resolve("f" + number), "content " + number);
-                  written.incrementAndGet();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!isDone.get()) {
+              int number = written.get();
+              writeDurably(directory.resolve("f" + number), "content " + number);
+              written.incrementAndGet();
+            }
+          });
       await().until(() -> written.get() > 5 || writer.isDone());
       NodeProcess leader = leader();
       leader.kill();
@@ -307,11 +306,10 @@ final class LostMountIT extends MountedVolumes {
     await()
         .atMost(60, TimeUnit.SECONDS)
         .ignoreExceptionsMatching(e -> isRefusal(e, ErrorCode.VOLUME_IN_USE))
-        .until(
-            () -> {
-              mounted.set(mount(at));
-              return true;
-            });
+        .until(() -> {
+          mounted.set(mount(at));
+          return true;
+        });
     return mounted.get();
   }
 

@@ -172,14 +172,13 @@ final class MountCacheIT extends InProcessMounts {
     crashAndMountAgain(TestMount.settings(1, Duration.ZERO));
     put("name-0", bytes(1));
     CompletableFuture<Void> renames =
-        inBackground(
-            () -> {
-              for (int i = 0; i < 300; i++) {
-                mount.state.names().rename(rename("name-" + i, "name-" + (i + 1)));
-                mount.state.changes().drain();
-                assertThat(mount.state.names().lookup(ROOT, name("name-" + i))).isNull();
-              }
-            });
+        inBackground(() -> {
+          for (int i = 0; i < 300; i++) {
+            mount.state.names().rename(rename("name-" + i, "name-" + (i + 1)));
+            mount.state.changes().drain();
+            assertThat(mount.state.names().lookup(ROOT, name("name-" + i))).isNull();
+          }
+        });
 
     while (!renames.isDone()) {
       assertThat(mount.state.cache().list(ROOT, name(""))).hasSize(1);

@@ -280,11 +280,10 @@ final class MountedVolumeIT extends MountedVolumes {
 
   @Test
   void readersNeverMissAFileThatIsReplacedByRename() throws Exception {
-    useWhileReplaced(
-        file -> {
-          String text = read(file);
-          assertThat(text).isEqualTo(text.substring(0, 1).repeat(10_000));
-        });
+    useWhileReplaced(file -> {
+      String text = read(file);
+      assertThat(text).isEqualTo(text.substring(0, 1).repeat(10_000));
+    });
   }
 
   @Test
@@ -300,13 +299,12 @@ final class MountedVolumeIT extends MountedVolumes {
       AtomicBoolean isDone = new AtomicBoolean();
       AtomicInteger uses = new AtomicInteger();
       CompletableFuture<Void> user =
-          CompletableFuture.runAsync(
-              () -> {
-                while (!isDone.get()) {
-                  use.accept(file);
-                  uses.incrementAndGet();
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            while (!isDone.get()) {
+              use.accept(file);
+              uses.incrementAndGet();
+            }
+          });
 
       for (int i = 0; i < 60; i++) {
         Path next = directory.resolve("next");

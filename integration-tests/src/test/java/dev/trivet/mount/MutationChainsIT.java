@@ -72,16 +72,15 @@ final class MutationChainsIT {
       writer.flush(log);
       disturb(writer.channel);
 
-      inThreads(
-          thread -> {
-            for (int turn = 0; hits(repeated) < HITS || hits(spoiled) < HITS; turn++) {
-              String name = (faults.nextInt(4) == 0 ? "spoiled-" : "made-") + thread + "-" + turn;
-              assertThat(tryMake(writer, name)).as(name).isEqualTo(name.startsWith("made-"));
-              made.add(name.startsWith("made-") ? name : "log");
-              byte[] record = {(byte) thread, (byte) appended.getAndIncrement(thread)};
-              writer.run(files -> files.append(log, ByteBuffer.wrap(record)));
-            }
-          });
+      inThreads(thread -> {
+        for (int turn = 0; hits(repeated) < HITS || hits(spoiled) < HITS; turn++) {
+          String name = (faults.nextInt(4) == 0 ? "spoiled-" : "made-") + thread + "-" + turn;
+          assertThat(tryMake(writer, name)).as(name).isEqualTo(name.startsWith("made-"));
+          made.add(name.startsWith("made-") ? name : "log");
+          byte[] record = {(byte) thread, (byte) appended.getAndIncrement(thread)};
+          writer.run(files -> files.append(log, ByteBuffer.wrap(record)));
+        }
+      });
 
       assertThat(reader.list()).containsExactlyInAnyOrderElementsOf(made);
       byte[] records = reader.content("log");
@@ -104,22 +103,21 @@ final class MutationChainsIT {
       mount.state.changes().drain();
       disturb(mount.channel);
 
-      inThreads(
-          thread -> {
-            try {
-              for (int size = 0; ; size++) {
-                mount.write(files.get(thread), size, new byte[] {valueAt(size)});
-                mount.state.files().flush(files.get(thread), Futures::join);
-                mount.state.changes().drain();
-                synced.set(thread, size + 1);
-                if (hits(repeated) >= HITS && !hasCrashed.getAndSet(true)) {
-                  mount.crash();
-                }
-              }
-            } catch (TrivetException e) {
-              assertThat(hasCrashed).as("%s", e).isTrue();
+      inThreads(thread -> {
+        try {
+          for (int size = 0; ; size++) {
+            mount.write(files.get(thread), size, new byte[] {valueAt(size)});
+            mount.state.files().flush(files.get(thread), Futures::join);
+            mount.state.changes().drain();
+            synced.set(thread, size + 1);
+            if (hits(repeated) >= HITS && !hasCrashed.getAndSet(true)) {
+              mount.crash();
             }
-          });
+          }
+        } catch (TrivetException e) {
+          assertThat(hasCrashed).as("%s", e).isTrue();
+        }
+      });
     }
 
     try (TestMount next = new TestMount(node, volume)) {

@@ -125,12 +125,11 @@ final class PosixFeaturesIT {
         // The driver asks Docker to retry a call that takes long.
         await()
             .atMost(Duration.ofMinutes(2))
-            .untilAsserted(
-                () -> {
-                  assertThat(callDriver("Create", options)).containsPattern("\"Err\": ?\"\"");
-                  assertThat(callDriver("Mount", options + ", 'ID': 'c'"))
-                      .containsPattern("\"Err\": ?\"\"");
-                });
+            .untilAsserted(() -> {
+              assertThat(callDriver("Create", options)).containsPattern("\"Err\": ?\"\"");
+              assertThat(callDriver("Mount", options + ", 'ID': 'c'"))
+                  .containsPattern("\"Err\": ?\"\"");
+            });
       }
 
       assertThat(execute("findmnt", "-rno", "VFS-OPTIONS", "trivet:plain"))
@@ -138,18 +137,15 @@ final class PosixFeaturesIT {
       assertThat(execute("findmnt", "-rno", "VFS-OPTIONS", "trivet:both")).startsWith("ro,nodev");
       await()
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () ->
-                  callDriver("Create", "'plain', 'Opts': {'shared': 'true'}")
-                      .contains("exists with shared"));
+          .until(() ->
+              callDriver("Create", "'plain', 'Opts': {'shared': 'true'}")
+                  .contains("exists with shared"));
       assertThat(callDriver("Create", "'new', 'Opts': {'suid': 'maybe'}"))
           .contains("true or false");
       await()
           .atMost(Duration.ofMinutes(2))
-          .until(
-              () ->
-                  callDriver("Create", "'plain', 'Opts': {'suid': '1'}")
-                      .contains("exists with other"));
+          .until(() ->
+              callDriver("Create", "'plain', 'Opts': {'suid': '1'}").contains("exists with other"));
     }
   }
 

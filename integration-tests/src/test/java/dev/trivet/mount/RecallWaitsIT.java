@@ -163,10 +163,9 @@ final class RecallWaitsIT extends KernelMounts {
   private static long readingThreads() {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(thread -> thread.getKey().getName().startsWith("trivet-files-"))
-        .filter(
-            thread ->
-                Arrays.stream(thread.getValue())
-                    .anyMatch(frame -> frame.getMethodName().equals("loadInode")))
+        .filter(thread ->
+            Arrays.stream(thread.getValue())
+                .anyMatch(frame -> frame.getMethodName().equals("loadInode")))
         .count();
   }
 

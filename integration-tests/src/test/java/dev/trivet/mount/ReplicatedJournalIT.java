@@ -101,11 +101,10 @@ final class ReplicatedJournalIT {
     /** Goes on until several fsyncs have returned without a commit. */
     void appendToJournal() {
       often()
-          .until(
-              () -> {
-                append();
-                return mount.state.changes().uncommittedEntries() >= 5;
-              });
+          .until(() -> {
+            append();
+            return mount.state.changes().uncommittedEntries() >= 5;
+          });
     }
 
     byte[] content() {
@@ -208,14 +207,12 @@ final class ReplicatedJournalIT {
       logs.getFirst().appendToJournal();
       List<CompletableFuture<Void>> writers =
           logs.stream()
-              .map(
-                  log ->
-                      InProcessMounts.inBackground(
-                          () -> {
-                            while (true) {
-                              log.append();
-                            }
-                          }))
+              .map(log ->
+                  InProcessMounts.inBackground(() -> {
+                    while (true) {
+                      log.append();
+                    }
+                  }))
               .toList();
       await().until(() -> logs.stream().allMatch(log -> log.synced.size() > 100 * PAGE));
 
@@ -317,13 +314,12 @@ final class ReplicatedJournalIT {
           long inode = first.create("log", true);
           byte[] page = InProcessMounts.bytes(PAGE);
           often()
-              .until(
-                  () -> {
-                    page[0]++;
-                    first.write(inode, 0, page);
-                    first.run(files -> files.sync(inode));
-                    return first.shared.uncommittedBytes() >= 5 * PAGE;
-                  });
+              .until(() -> {
+                page[0]++;
+                first.write(inode, 0, page);
+                first.run(files -> files.sync(inode));
+                return first.shared.uncommittedBytes() >= 5 * PAGE;
+              });
           if (isLost) {
             first.expire();
           }

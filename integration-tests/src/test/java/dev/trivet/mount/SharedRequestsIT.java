@@ -79,18 +79,16 @@ final class SharedRequestsIT {
     writer.channel.forgetCalls();
     // The write-back timer may split any one file.
     await()
-        .until(
-            () -> {
-              int before = writer.channel.mutations().size();
-              long file = writer.create("file-" + before, false);
-              writer.write(file, 0, new byte[1]);
-              SetAttributes.Builder change = SetAttributes.newBuilder().setInode(file);
-              writer.run(
-                  files -> files.setAttributes(change.clone().setModifyTimeNanos(7).build()));
-              writer.run(files -> files.setAttributes(change.clone().setUid(8).build()));
-              writer.close(file);
-              return writer.channel.mutations().size() == before + 2;
-            });
+        .until(() -> {
+          int before = writer.channel.mutations().size();
+          long file = writer.create("file-" + before, false);
+          writer.write(file, 0, new byte[1]);
+          SetAttributes.Builder change = SetAttributes.newBuilder().setInode(file);
+          writer.run(files -> files.setAttributes(change.clone().setModifyTimeNanos(7).build()));
+          writer.run(files -> files.setAttributes(change.clone().setUid(8).build()));
+          writer.close(file);
+          return writer.channel.mutations().size() == before + 2;
+        });
     assertThat(writer.channel.calls()).doesNotContain("ReadShared");
     reader.directory = writer.directory;
     Attributes seen = Objects.requireNonNull(reader.lookup("file-0"));

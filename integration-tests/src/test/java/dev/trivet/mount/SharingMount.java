@@ -84,11 +84,10 @@ final class SharingMount implements AutoCloseable {
 
   void run(Consumer<FileSystem> request) {
     var _ =
-        call(
-            files -> {
-              request.accept(files);
-              return true;
-            });
+        call(files -> {
+          request.accept(files);
+          return true;
+        });
   }
 
   static MakeNode node(String name, int type) {

@@ -512,10 +512,8 @@ final class SharingProgram implements AutoCloseable {
   private <T> List<T> onAll(Function<SharingMount, T> call) {
     List<CompletableFuture<T>> running =
         mounts.stream()
-            .map(
-                each ->
-                    CompletableFuture.supplyAsync(
-                        () -> call.apply(each), Thread::startVirtualThread))
+            .map(each ->
+                CompletableFuture.supplyAsync(() -> call.apply(each), Thread::startVirtualThread))
             .toList();
     return running.stream().map(CompletableFuture::join).toList();
   }

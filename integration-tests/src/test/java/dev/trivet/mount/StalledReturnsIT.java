@@ -144,12 +144,11 @@ final class StalledReturnsIT {
     node.setSharing(volume, Sharing.SHARING_STRICT);
 
     await()
-        .until(
-            () -> {
-              // The file never counts as idle.
-              owner.write(old, 0, bytes(1));
-              return node.owningSession(volume, old) == 0;
-            });
+        .until(() -> {
+          // The file never counts as idle.
+          owner.write(old, 0, bytes(1));
+          return node.owningSession(volume, old) == 0;
+        });
     assertFails(ErrorCode.NO_SPACE, () -> other.content("log"));
     assertStoredOnceThereIsRoom(other, UPLOADED);
     assertThat(owner.owns(log)).isFalse();

@@ -67,9 +67,8 @@ final class FileCommandsIT {
     try (FileSystem _ = node.open(volume)) {
       assertThat(succeed("ls -r VOLUME").lines())
           .hasSize(7)
-          .anyMatch(
-              line ->
-                  line.matches("file +0751 +0:0 +684 KiB +1970-01-02T00:00:00Z +/srv/www/large"));
+          .anyMatch(line ->
+              line.matches("file +0751 +0:0 +684 KiB +1970-01-02T00:00:00Z +/srv/www/large"));
       succeed("cp -r VOLUME:srv/www/. LOCAL/back/");
       fail("rm VOLUME:/srv/www/large", ErrorCode.VOLUME_IN_USE);
     }

@@ -237,11 +237,10 @@ final class NioVolumesIT {
       await()
           .pollInterval(Duration.ofMillis(500))
           .ignoreExceptionsInstanceOf(FileSystemException.class)
-          .untilAsserted(
-              () -> {
-                System.gc();
-                assertThat(Files.write(files.getPath("next"), new byte[800_000])).hasSize(800_000);
-              });
+          .untilAsserted(() -> {
+            System.gc();
+            assertThat(Files.write(files.getPath("next"), new byte[800_000])).hasSize(800_000);
+          });
       assertThat(kept).hasContent("x");
     }
   }
@@ -434,12 +433,11 @@ final class NioVolumesIT {
       FileSystem files = own.open(volume);
       Files.newOutputStream(files.getPath("file")).write('x');
       FutureTask<Boolean> closing =
-          new FutureTask<>(
-              () -> {
-                Thread.currentThread().interrupt();
-                files.close();
-                return Thread.interrupted();
-              });
+          new FutureTask<>(() -> {
+            Thread.currentThread().interrupt();
+            files.close();
+            return Thread.interrupted();
+          });
 
       own.cluster.stop("n1");
       Thread.startVirtualThread(closing);

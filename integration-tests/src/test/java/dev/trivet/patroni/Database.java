@@ -69,40 +69,40 @@ final class Database implements AutoCloseable {
    */
   private String configuration(List<String> endpoints) {
     return """
-        scope: %1$s
-        name: %2$s
-        restapi:
-          listen: %3$s
-          connect_address: %3$s
-        etcd3:
-          hosts: [%4$s]
-        bootstrap:
-          dcs:
-            ttl: 20
-            loop_wait: 2
-            retry_timeout: 5
-            synchronous_mode: true
-            postgresql:
-              use_pg_rewind: true
-          initdb:
-            - encoding: UTF8
-            - data-checksums
-          pg_hba:
-            - host all all 127.0.0.1/32 trust
-            - host replication all 127.0.0.1/32 trust
+    scope: %1$s
+    name: %2$s
+    restapi:
+      listen: %3$s
+      connect_address: %3$s
+    etcd3:
+      hosts: [%4$s]
+    bootstrap:
+      dcs:
+        ttl: 20
+        loop_wait: 2
+        retry_timeout: 5
+        synchronous_mode: true
         postgresql:
-          listen: %5$s
-          connect_address: %5$s
-          data_dir: %6$s
-          bin_dir: %7$s
-          pgpass: %8$s/pgpass
-          authentication:
-            superuser: {username: postgres, password: postgres}
-            replication: {username: replicator, password: replicator}
-          parameters:
-            unix_socket_directories: %8$s
-            shared_buffers: 16MB
-        """
+          use_pg_rewind: true
+      initdb:
+        - encoding: UTF8
+        - data-checksums
+      pg_hba:
+        - host all all 127.0.0.1/32 trust
+        - host replication all 127.0.0.1/32 trust
+    postgresql:
+      listen: %5$s
+      connect_address: %5$s
+      data_dir: %6$s
+      bin_dir: %7$s
+      pgpass: %8$s/pgpass
+      authentication:
+        superuser: {username: postgres, password: postgres}
+        replication: {username: replicator, password: replicator}
+      parameters:
+        unix_socket_directories: %8$s
+        shared_buffers: 16MB
+    """
         .formatted(
             SCOPE,
             name,

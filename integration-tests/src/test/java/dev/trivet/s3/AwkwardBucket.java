@@ -232,21 +232,20 @@ final class AwkwardBucket {
   /** For each key, its versions as the source serves them, and then its delete markers. */
   Map<String, List<String>> expected() {
     Map<String, List<String>> keys = new TreeMap<>();
-    written.forEach(
-        (key, ids) -> {
-          List<String> versions = new ArrayList<>();
-          List<String> markers = new ArrayList<>();
-          for (int age = 0; age < ids.size(); age++) {
-            String id = ids.get(age);
-            if (id.equals(MARKER)) {
-              markers.add(MARKER + age);
-            } else {
-              versions.add(age + " " + describe(s3, name, key, hasVersions ? id : null));
-            }
-          }
-          versions.addAll(markers);
-          keys.put(key, versions);
-        });
+    written.forEach((key, ids) -> {
+      List<String> versions = new ArrayList<>();
+      List<String> markers = new ArrayList<>();
+      for (int age = 0; age < ids.size(); age++) {
+        String id = ids.get(age);
+        if (id.equals(MARKER)) {
+          markers.add(MARKER + age);
+        } else {
+          versions.add(age + " " + describe(s3, name, key, hasVersions ? id : null));
+        }
+      }
+      versions.addAll(markers);
+      keys.put(key, versions);
+    });
     return keys;
   }
 

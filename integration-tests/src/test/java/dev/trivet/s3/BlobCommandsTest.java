@@ -84,18 +84,17 @@ final class BlobCommandsTest {
     byte[] content = InProcessNode.randomBytes(11 << 20);
     Path file = Files.write(tree.resolve("large"), content);
     AtomicInteger opened = new AtomicInteger();
-    assertThatThrownBy(
-            () ->
-                upload("resumed")
-                    .put(
-                        file,
-                        part ->
-                            () -> {
-                              if (opened.incrementAndGet() == 3) {
-                                throw new IOException("interrupted");
-                              }
-                              return part.open();
-                            }))
+    assertThatThrownBy(() ->
+            upload("resumed")
+                .put(
+                    file,
+                    part ->
+                        () -> {
+                          if (opened.incrementAndGet() == 3) {
+                            throw new IOException("interrupted");
+                          }
+                          return part.open();
+                        }))
         .hasMessage("interrupted");
     FileTime modified = Files.getLastModifiedTime(file);
     content[6 << 20]++;

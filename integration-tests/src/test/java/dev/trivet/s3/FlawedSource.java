@@ -38,12 +38,13 @@ final class FlawedSource implements AutoCloseable {
       Map.of(
           "lifecycle",
               """
-      <LifecycleConfiguration>
-        <Rule><ID>tiered</ID><Status>Enabled</Status><Prefix>x</Prefix>
-          <Transition><Days>1</Days></Transition><Expiration><Days>9</Days></Expiration></Rule>
-        <Rule><ID>special</ID><Status>Enabled</Status><Filter><Suffix>.log</Suffix></Filter>
-          <Expiration><Days>1</Days></Expiration></Rule>
-      </LifecycleConfiguration>""",
+              <LifecycleConfiguration>
+                <Rule><ID>tiered</ID><Status>Enabled</Status><Prefix>x</Prefix>
+                  <Transition><Days>1</Days></Transition><Expiration><Days>9</Days></Expiration></Rule>
+                <Rule><ID>special</ID><Status>Enabled</Status><Filter><Suffix>.log</Suffix></Filter>
+                  <Expiration><Days>1</Days></Expiration></Rule>
+              </LifecycleConfiguration>\
+              """,
           "policy", "{\"Statement\": [{\"Effect\": \"Deny\", \"NotPrincipal\": \"bob\"}]}",
           "encryption",
               "<ServerSideEncryptionConfiguration><Rule></Rule></ServerSideEncryptionConfiguration>");

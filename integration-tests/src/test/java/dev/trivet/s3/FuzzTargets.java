@@ -95,12 +95,11 @@ public final class FuzzTargets {
 
     static List<byte[]> seeds() {
       return IntStream.range(0, REQUESTS.size())
-          .mapToObj(
-              i ->
-                  ByteBuffer.allocate(1 + REQUESTS.get(i).body().length)
-                      .put((byte) i)
-                      .put(REQUESTS.get(i).body())
-                      .array())
+          .mapToObj(i ->
+              ByteBuffer.allocate(1 + REQUESTS.get(i).body().length)
+                  .put((byte) i)
+                  .put(REQUESTS.get(i).body())
+                  .array())
           .toList();
     }
 

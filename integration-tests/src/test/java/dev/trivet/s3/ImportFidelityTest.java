@@ -94,11 +94,10 @@ final class ImportFidelityTest {
             "cors", "s3:GetBucketCORS",
             "lifecycle", "s3:GetLifecycleConfiguration");
 
-    failures.forEach(
-        (subresource, right) -> {
-          deny(subresource);
-          assertThat(run(1, "")).contains(right);
-        });
+    failures.forEach((subresource, right) -> {
+      deny(subresource);
+      assertThat(run(1, "")).contains(right);
+    });
     deny("replication");
     assertThat(run(0, "")).contains("not carried over: replication rules, if any");
   }
@@ -142,11 +141,10 @@ final class ImportFidelityTest {
   @Test
   void aSourceThatDecompressesYieldsTheStoredBytes() throws IOException {
     OBJECTS.forEach((key, content) -> source.put(key, 1, content));
-    serve(
-        request ->
-            request.acceptEncoding().contains("gzip")
-                ? reply(request, "", true, "", "gzip")
-                : reply(request, "W/", false, " decompressed", ""));
+    serve(request ->
+        request.acceptEncoding().contains("gzip")
+            ? reply(request, "", true, "", "gzip")
+            : reply(request, "W/", false, " decompressed", ""));
 
     run(0, "");
 
@@ -158,11 +156,10 @@ final class ImportFidelityTest {
   @Test
   void aProxyThatCompressesIsNotAskedTo() throws IOException {
     OBJECTS.forEach((key, content) -> source.put(key, 1, content));
-    serve(
-        request ->
-            request.acceptEncoding().contains("gzip")
-                ? reply(request, "W/", false, " compressed", "gzip")
-                : reply(request, "", false, "", ""));
+    serve(request ->
+        request.acceptEncoding().contains("gzip")
+            ? reply(request, "W/", false, " compressed", "gzip")
+            : reply(request, "", false, "", ""));
 
     run(0, "--ignore-etags");
 

@@ -72,13 +72,12 @@ final class ImportRateIT {
       for (int number = 0; number < OBJECTS; number++) {
         String key = "d" + number % 97 + "/ü +" + number;
         boolean hasHistory = number % 3 == 0;
-        workers.submit(
-            () -> {
-              if (hasHistory) {
-                many.put(key, "old");
-              }
-              many.put(key, key.repeat(100));
-            });
+        workers.submit(() -> {
+          if (hasHistory) {
+            many.put(key, "old");
+          }
+          many.put(key, key.repeat(100));
+        });
       }
     }
   }

@@ -97,12 +97,11 @@ final class InProcessNode implements AutoCloseable {
         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-        .overrideConfiguration(
-            config ->
-                config
-                    .addExecutionInterceptor(new ContentMd5())
-                    .defaultProfileFile(ProfileFile.aggregator().build())
-                    .retryStrategy(retries -> retries.maxAttempts(6)))
+        .overrideConfiguration(config ->
+            config
+                .addExecutionInterceptor(new ContentMd5())
+                .defaultProfileFile(ProfileFile.aggregator().build())
+                .retryStrategy(retries -> retries.maxAttempts(6)))
         .httpClientBuilder(
             UrlConnectionHttpClient.builder()
                 .socketTimeout(Duration.ofSeconds(60))
@@ -148,14 +147,13 @@ final class InProcessNode implements AutoCloseable {
     client.blobs().ensureBucket(bucket);
     for (List<String> batch : Lists.partition(keys, 100)) {
       ObjectTransaction.Builder puts = ObjectTransaction.newBuilder();
-      batch.forEach(
-          key ->
-              puts.addOperationsBuilder()
-                  .getPutBuilder()
-                  .setBucket(bucket)
-                  .setKey(key)
-                  .getContentBuilder()
-                  .setInline(ByteString.copyFromUtf8(key)));
+      batch.forEach(key ->
+          puts.addOperationsBuilder()
+              .getPutBuilder()
+              .setBucket(bucket)
+              .setKey(key)
+              .getContentBuilder()
+              .setInline(ByteString.copyFromUtf8(key)));
       client.blobs().transact(puts.build());
     }
   }

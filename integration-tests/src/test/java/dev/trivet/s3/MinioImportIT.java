@@ -117,13 +117,12 @@ final class MinioImportIT {
       for (int number = 0; number < OBJECTS; number++) {
         String key = "d" + number % 97 + "/ü +" + number;
         boolean hasHistory = number % 3 == 0;
-        workers.submit(
-            () -> {
-              if (hasHistory) {
-                many.put(key, "old");
-              }
-              many.put(key, key.repeat(100));
-            });
+        workers.submit(() -> {
+          if (hasHistory) {
+            many.put(key, "old");
+          }
+          many.put(key, key.repeat(100));
+        });
       }
     }
     minio.createBucket(create -> create.bucket("plain"));
@@ -150,14 +149,11 @@ final class MinioImportIT {
     Process importer = start(new ProcessBuilder(words), "import.log");
     await()
         .atMost(Duration.ofMinutes(30))
-        .until(
-            () ->
-                !importer.isAlive()
-                    || node.client.blobs().buckets().stream()
-                        .anyMatch(
-                            bucket ->
-                                bucket.getName().equals("many")
-                                    && bucket.getObjectCount() > OBJECTS / 10));
+        .until(() ->
+            !importer.isAlive()
+                || node.client.blobs().buckets().stream()
+                    .anyMatch(bucket ->
+                        bucket.getName().equals("many") && bucket.getObjectCount() > OBJECTS / 10));
     assertThat(importer.isAlive()).as(Files.readString(directory.resolve("import.log"))).isTrue();
     importer.destroyForcibly().waitFor();
   }

@@ -114,10 +114,9 @@ final class ReverseProxyIT {
     await()
         .atMost(LIMIT)
         .pollInterval(Duration.ofMillis(250))
-        .untilAsserted(
-            () ->
-                assertThat(ChildProcess.run(threeRequests, directory.resolve("curl.log")))
-                    .as(Files.readString(directory.resolve("traefik.log")))
-                    .matches("(?s)(.*<Code>AccessDenied</Code>.*){3}"));
+        .untilAsserted(() ->
+            assertThat(ChildProcess.run(threeRequests, directory.resolve("curl.log")))
+                .as(Files.readString(directory.resolve("traefik.log")))
+                .matches("(?s)(.*<Code>AccessDenied</Code>.*){3}"));
   }
 }

@@ -130,10 +130,9 @@ final class S3ToolsIT {
       assertThat(single.response().checksumCRC32()).isNotNull().isEqualTo(checksum);
       assertThat(reader.getObjectAsBytes(b -> b.bucket("sdk").key("parts")).asByteArrayUnsafe())
           .isEqualTo(large);
-      assertThatThrownBy(
-              () ->
-                  reader.putObject(
-                      b -> b.bucket("sdk").key("parts").ifNoneMatch("*"), RequestBody.empty()))
+      assertThatThrownBy(() ->
+              reader.putObject(
+                  b -> b.bucket("sdk").key("parts").ifNoneMatch("*"), RequestBody.empty()))
           .isInstanceOfSatisfying(
               S3Exception.class, e -> assertThat(e.statusCode()).isEqualTo(412));
     }

@@ -64,13 +64,8 @@ record SampleBucket(S3Client s3, String name) {
               .eTag();
       parts.add(CompletedPart.builder().partNumber(number).eTag(etag).build());
     }
-    return s3.completeMultipartUpload(
-            complete ->
-                complete
-                    .bucket(name)
-                    .key(key)
-                    .uploadId(id)
-                    .multipartUpload(all -> all.parts(parts)))
+    return s3.completeMultipartUpload(complete ->
+            complete.bucket(name).key(key).uploadId(id).multipartUpload(all -> all.parts(parts)))
         .versionId();
   }
 
@@ -107,11 +102,9 @@ record SampleBucket(S3Client s3, String name) {
         """
             .formatted(name);
     s3.putBucketPolicy(put -> put.bucket(name).policy(policy));
-    s3.putBucketTagging(
-        put ->
-            put.bucket(name)
-                .tagging(
-                    tags -> tags.tagSet(List.of(Tag.builder().key("team").value("web").build()))));
+    s3.putBucketTagging(put ->
+        put.bucket(name)
+            .tagging(tags -> tags.tagSet(List.of(Tag.builder().key("team").value("web").build()))));
     LifecycleRule rule =
         LifecycleRule.builder()
             .id("old")
@@ -182,17 +175,12 @@ record SampleBucket(S3Client s3, String name) {
     put("free", "1");
     put("held", "2");
     s3.putObjectLegalHold(put -> put.bucket(name).key("held").legalHold(hold -> hold.status("ON")));
-    s3.putObjectLockConfiguration(
-        put ->
-            put.bucket(name)
-                .objectLockConfiguration(
-                    config ->
-                        config
-                            .objectLockEnabled("Enabled")
-                            .rule(
-                                rule ->
-                                    rule.defaultRetention(
-                                        keep -> keep.mode("COMPLIANCE").days(2)))));
+    s3.putObjectLockConfiguration(put ->
+        put.bucket(name)
+            .objectLockConfiguration(config ->
+                config
+                    .objectLockEnabled("Enabled")
+                    .rule(rule -> rule.defaultRetention(keep -> keep.mode("COMPLIANCE").days(2)))));
     put("retained", "3");
   }
 }

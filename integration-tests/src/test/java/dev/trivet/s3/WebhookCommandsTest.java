@@ -67,11 +67,10 @@ final class WebhookCommandsTest {
     assertThat(messages.get(1).field("text")).contains("WARNING", "only one copy");
     assertThat(messages.get(1).headers().getFirst("Authorization")).isEqualTo("Bearer hush");
     await()
-        .untilAsserted(
-            () ->
-                assertThat(node.run(0, "cluster events --audit"))
-                    .contains("Webhooks/Remove")
-                    .doesNotContain("hush"));
+        .untilAsserted(() ->
+            assertThat(node.run(0, "cluster events --audit"))
+                .contains("Webhooks/Remove")
+                .doesNotContain("hush"));
   }
 
   @Test
@@ -106,10 +105,8 @@ final class WebhookCommandsTest {
 
     node.putAll("inbox", List.of("rejected", "queued", "dropped"));
     await()
-        .until(
-            () ->
-                node.run(0, "webhook ls")
-                    .matches("(?s).*2 of 2 queued, 1 dropped +failing since.*"));
+        .until(() ->
+            node.run(0, "webhook ls").matches("(?s).*2 of 2 queued, 1 dropped +failing since.*"));
     assertThat(node.run(0, "cluster status")).contains("Webhook small has dropped 1 bucket event");
     assertThat(node.run(0, "webhook skip small")).contains("inbox/rejected");
     node.run(0, "webhook dismiss small");

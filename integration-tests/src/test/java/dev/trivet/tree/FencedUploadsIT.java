@@ -126,11 +126,10 @@ final class FencedUploadsIT {
   private void commit(Command command) {
     await()
         .ignoreException(CompletionException.class)
-        .untilAsserted(
-            () -> {
-              assertThat(cluster.leader().replica.propose(command).join().outcome().hasRefusal())
-                  .isFalse();
-              cluster.nodes.forEach(node -> node.replica.readBarrier().join());
-            });
+        .untilAsserted(() -> {
+          assertThat(cluster.leader().replica.propose(command).join().outcome().hasRefusal())
+              .isFalse();
+          cluster.nodes.forEach(node -> node.replica.readBarrier().join());
+        });
   }
 }

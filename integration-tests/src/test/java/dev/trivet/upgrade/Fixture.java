@@ -122,12 +122,11 @@ final class Fixture {
       // A backup keeps journals closed for a while.
       await()
           .atMost(Nodes.LIMIT)
-          .until(
-              () -> {
-                LevelSixData.writePages(mountPoint, "probe").close();
-                Files.delete(mountPoint.resolve("probe"));
-                return JournalCounters.at(ADDRESSES.client()).appends() > appends;
-              });
+          .until(() -> {
+            LevelSixData.writePages(mountPoint, "probe").close();
+            Files.delete(mountPoint.resolve("probe"));
+            return JournalCounters.at(ADDRESSES.client()).appends() > appends;
+          });
       var _ = LevelSixData.writePages(mountPoint, LevelSixData.OPEN_FILE);
       nodes.get(NODE).kill();
     }

@@ -131,12 +131,11 @@ final class LevelEightData {
     try (TrivetClient root = SampleData.root(endpoints)) {
       assertThat(root.webhooks().list().getWebhooksList())
           .singleElement()
-          .satisfies(
-              webhook -> {
-                assertThat(webhook.getName()).isEqualTo(WEBHOOK);
-                assertThat(webhook.getOrigin()).isEqualTo(ORIGIN);
-                assertThat(webhook.getSettings().getCaCertificates()).isEqualToIgnoringNewLines(CA);
-              });
+          .satisfies(webhook -> {
+            assertThat(webhook.getName()).isEqualTo(WEBHOOK);
+            assertThat(webhook.getOrigin()).isEqualTo(ORIGIN);
+            assertThat(webhook.getSettings().getCaCertificates()).isEqualToIgnoringNewLines(CA);
+          });
     }
   }
 

@@ -103,14 +103,9 @@ final class LevelTwoData {
   private static void verifyVolumes(TrivetClient root) {
     assertThat(root.volumes().list())
         .extracting(VolumeRecord::getName)
-        .filteredOn(
-            name ->
-                !List.of(
-                        Load.NAME,
-                        LevelSixData.VOLUME,
-                        LevelSevenData.VOLUME,
-                        LevelEightData.VOLUME)
-                    .contains(name))
+        .filteredOn(name ->
+            !List.of(Load.NAME, LevelSixData.VOLUME, LevelSevenData.VOLUME, LevelEightData.VOLUME)
+                .contains(name))
         .containsExactlyInAnyOrder(SampleData.VOLUME, VOLUME, "clone", "shared");
     assertThat(root.volumes().get(VOLUME).getDurability()).isEqualTo(Durability.DURABILITY_CLOSE);
     assertThat(root.volumes().get(VOLUME).getOwner()).isEqualTo("root");

@@ -52,15 +52,14 @@ final class Load implements AutoCloseable {
     int fileCount = fileSizes.size();
     await()
         .atMost(Nodes.LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(
-                        List.of(
-                            keys.size() - keyCount,
-                            blobSizes.size() - blobCount,
-                            fileSizes.size() - fileCount))
-                    .as("new keys, blobs and files; last failure: %s", lastFailure)
-                    .allMatch(count -> count >= 2));
+        .untilAsserted(() ->
+            assertThat(
+                    List.of(
+                        keys.size() - keyCount,
+                        blobSizes.size() - blobCount,
+                        fileSizes.size() - fileCount))
+                .as("new keys, blobs and files; last failure: %s", lastFailure)
+                .allMatch(count -> count >= 2));
   }
 
   void stop() throws InterruptedException, ExecutionException {
@@ -80,11 +79,10 @@ final class Load implements AutoCloseable {
       for (Map.Entry<String, Integer> blob : blobSizes.entrySet()) {
         var _ = SampleData.verifyBlob(reader, NAME, blob.getKey(), blob.getValue());
       }
-      fileSizes.forEach(
-          (name, size) ->
-              assertThat(files.read(VolumeSession.ROOT, name))
-                  .as("file %s", name)
-                  .isEqualTo(SampleData.content(name, size)));
+      fileSizes.forEach((name, size) ->
+          assertThat(files.read(VolumeSession.ROOT, name))
+              .as("file %s", name)
+              .isEqualTo(SampleData.content(name, size)));
     }
   }
 

@@ -94,19 +94,15 @@ final class LockedCounter implements AutoCloseable {
     for (String name : names) {
       before.put(name, read(requireNonNull(replicas.get(name)).values()).size());
     }
-    before.forEach(
-        (name, count) -> {
-          Replica replica = requireNonNull(replicas.get(name));
-          await("progress on mount " + name)
-              .atMost(Nodes.LIMIT)
-              .until(
-                  () -> {
-                    assertThat(replica.program().isAlive())
-                        .as(Files.readString(log(name)))
-                        .isTrue();
-                    return read(replica.values()).size() >= count + 10;
-                  });
-        });
+    before.forEach((name, count) -> {
+      Replica replica = requireNonNull(replicas.get(name));
+      await("progress on mount " + name)
+          .atMost(Nodes.LIMIT)
+          .until(() -> {
+            assertThat(replica.program().isAlive()).as(Files.readString(log(name))).isTrue();
+            return read(replica.values()).size() >= count + 10;
+          });
+    });
   }
 
   /**

@@ -30,9 +30,8 @@ final class Nodes implements AutoCloseable {
   /** Starts nothing. Each node's data directory is {@code directory/NAME}. */
   Nodes(Path directory, Map<String, NodeProcess.Addresses> addresses) {
     this.addresses = new TreeMap<>(addresses);
-    addresses.forEach(
-        (name, at) ->
-            processes.put(name, new NodeProcess(name, directory.resolve(name), at, List.of())));
+    addresses.forEach((name, at) ->
+        processes.put(name, new NodeProcess(name, directory.resolve(name), at, List.of())));
   }
 
   NodeProcess get(String name) {
@@ -46,16 +45,15 @@ final class Nodes implements AutoCloseable {
   /** Makes the nodes the members of a new cluster that begins at a feature level. */
   void bootstrapAt(int featureLevel) throws IOException {
     List<Member> members = new ArrayList<>();
-    addresses.forEach(
-        (name, at) ->
-            members.add(
-                new Member(
-                    name,
-                    "%016x".formatted(members.size() + 1),
-                    at.raft(),
-                    at.peer(),
-                    at.client(),
-                    Member.Role.VOTER)));
+    addresses.forEach((name, at) ->
+        members.add(
+            new Member(
+                name,
+                "%016x".formatted(members.size() + 1),
+                at.raft(),
+                at.peer(),
+                at.client(),
+                Member.Role.VOTER)));
     for (Member member : members) {
       new IdentityFile(Files.createDirectories(get(member.name()).folder()))
           .write(new Identity(member, "00000000000000c1", members, false, featureLevel));
@@ -100,17 +98,15 @@ final class Nodes implements AutoCloseable {
   void awaitReady() {
     await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              assertAllRunning();
-              return processes.values().stream().allMatch(NodeProcess::isReady);
-            });
+        .until(() -> {
+          assertAllRunning();
+          return processes.values().stream().allMatch(NodeProcess::isReady);
+        });
   }
 
   void assertAllRunning() {
-    processes.forEach(
-        (name, node) ->
-            assertThat(node.isRunning()).as(() -> name + " stopped: " + log(name)).isTrue());
+    processes.forEach((name, node) ->
+        assertThat(node.isRunning()).as(() -> name + " stopped: " + log(name)).isTrue());
   }
 
   String log(String name) {

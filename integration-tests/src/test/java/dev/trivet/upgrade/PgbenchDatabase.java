@@ -67,11 +67,10 @@ final class PgbenchDatabase implements AutoCloseable {
   void awaitProgress() throws IOException {
     long target = transactions() + PROGRESS;
     polling()
-        .until(
-            () -> {
-              assertThat(Objects.requireNonNull(pgbench).isAlive()).as(logs()).isTrue();
-              return transactions() >= target;
-            });
+        .until(() -> {
+          assertThat(Objects.requireNonNull(pgbench).isAlive()).as(logs()).isTrue();
+          return transactions() >= target;
+        });
   }
 
   /** Ends pgbench, expects that no transaction failed, and returns how many it committed. */
@@ -128,26 +127,24 @@ final class PgbenchDatabase implements AutoCloseable {
   private void mount(Version version) {
     polling()
         .ignoreException(TrivetException.class)
-        .until(
-            () -> {
-              MountProcess started =
-                  MountProcess.start(
-                      version.command(), endpoints, volume, home.resolve("volume"), log("mount"));
-              mount = started;
-              started.awaitMounted();
-              return true;
-            });
+        .until(() -> {
+          MountProcess started =
+              MountProcess.start(
+                  version.command(), endpoints, volume, home.resolve("volume"), log("mount"));
+          mount = started;
+          started.awaitMounted();
+          return true;
+        });
   }
 
   private void startServer() throws IOException {
     Process started = start("postgres", postgres.server());
     server = started;
     polling()
-        .until(
-            () -> {
-              assertThat(started.isAlive()).as(logs()).isTrue();
-              return attempt("select 1").code() == 0;
-            });
+        .until(() -> {
+          assertThat(started.isAlive()).as(logs()).isTrue();
+          return attempt("select 1").code() == 0;
+        });
   }
 
   private long transactions() throws IOException {

@@ -253,11 +253,10 @@ final class RollingUpgradeIT {
     await()
         .atMost(Nodes.LIMIT)
         .pollInterval(Duration.ofMillis(500))
-        .untilAsserted(
-            () ->
-                assertThat(root.cluster().status().getLayout().getMembersList())
-                    .map(MemberShare::getPartitions)
-                    .containsExactly(expected));
+        .untilAsserted(() ->
+            assertThat(root.cluster().status().getLayout().getMembersList())
+                .map(MemberShare::getPartitions)
+                .containsExactly(expected));
   }
 
   private static void awaitProgress(PgbenchDatabase... databases) throws IOException {
@@ -299,14 +298,13 @@ final class RollingUpgradeIT {
     await()
         .atMost(Nodes.LIMIT)
         .ignoreException(TrivetException.class)
-        .until(
-            () -> {
-              if (root.cluster().status().getLeader().equals(name)) {
-                return true;
-              }
-              var _ = root.cluster().transferLeader(name);
-              return false;
-            });
+        .until(() -> {
+          if (root.cluster().status().getLeader().equals(name)) {
+            return true;
+          }
+          var _ = root.cluster().transferLeader(name);
+          return false;
+        });
   }
 
   private static void restartAll(Nodes nodes, Load load, Version version)

@@ -91,9 +91,8 @@ public record Version(List<String> java) {
       throws IOException {
     NodeProcess.Addresses own = Objects.requireNonNull(members.get(node.name()));
     List<String> initial = new ArrayList<>();
-    members.forEach(
-        (name, at) ->
-            initial.add("%s=%s/%s/%s".formatted(name, at.raft(), at.peer(), at.client())));
+    members.forEach((name, at) ->
+        initial.add("%s=%s/%s/%s".formatted(name, at.raft(), at.peer(), at.client())));
     List<String> command = command();
     command.addAll(List.of("serve", "--name", node.name()));
     command.addAll(List.of("--data", node.folder().toString(), "--client", own.client()));

@@ -87,11 +87,10 @@ public final class Duty implements AutoCloseable {
     }
 
     public Duty running(Step step) {
-      return paced(
-          () -> {
-            step.run();
-            return schedule.interval();
-          });
+      return paced(() -> {
+        step.run();
+        return schedule.interval();
+      });
     }
 
     public Duty paced(PacedStep step) {

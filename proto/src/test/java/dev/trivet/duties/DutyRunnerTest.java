@@ -168,18 +168,17 @@ final class DutyRunnerTest {
   void aStepIsStalledOnlyWhileItShowsNoProgress() {
     List<State> states = new ArrayList<>();
 
-    step(
-        () -> {
-          for (int i = 0; i < 5; i++) {
-            pass(USUAL.limit());
-            states.add(status().getState());
-            progress.note();
-          }
-          pass(TOO_LONG.multipliedBy(2));
-          states.add(status().getState());
-          progress.note();
-          states.add(status().getState());
-        });
+    step(() -> {
+      for (int i = 0; i < 5; i++) {
+        pass(USUAL.limit());
+        states.add(status().getState());
+        progress.note();
+      }
+      pass(TOO_LONG.multipliedBy(2));
+      states.add(status().getState());
+      progress.note();
+      states.add(status().getState());
+    });
 
     assertThat(states)
         .hasSize(7)
@@ -191,13 +190,12 @@ final class DutyRunnerTest {
   void anAllowanceCountsFromItsAnnouncement() {
     List<State> states = new ArrayList<>();
 
-    step(
-        () -> {
-          pass(TOO_LONG.multipliedBy(2));
-          states.add(status().getState());
-          progress.allow(SECOND);
-          states.add(status().getState());
-        });
+    step(() -> {
+      pass(TOO_LONG.multipliedBy(2));
+      states.add(status().getState());
+      progress.allow(SECOND);
+      states.add(status().getState());
+    });
 
     assertThat(states).containsExactly(State.STALLED, State.RUNNING);
   }
@@ -230,14 +228,13 @@ final class DutyRunnerTest {
   void anAllowanceLastsForOneStep() {
     List<Boolean> overdue = new ArrayList<>();
     DutyLoop loop =
-        step(
-            () -> {
-              if (overdue.isEmpty()) {
-                progress.allow(Duration.ofHours(1));
-              }
-              pass(Duration.ofHours(1));
-              overdue.add(status().getIsOverdue());
-            });
+        step(() -> {
+          if (overdue.isEmpty()) {
+            progress.allow(Duration.ofHours(1));
+          }
+          pass(Duration.ofHours(1));
+          overdue.add(status().getIsOverdue());
+        });
 
     loop.step();
 
@@ -248,11 +245,10 @@ final class DutyRunnerTest {
   void neitherAPausedProcessNorALongIntervalMakesADutyOverdue() {
     List<Boolean> overdue = new ArrayList<>();
 
-    step(
-        () -> {
-          nanos.addAndGet(Duration.ofDays(1).toNanos());
-          overdue.add(status().getIsOverdue());
-        });
+    step(() -> {
+      nanos.addAndGet(Duration.ofDays(1).toNanos());
+      overdue.add(status().getIsOverdue());
+    });
     pass(Duration.ofDays(1));
     overdue.add(status().getIsOverdue());
 
@@ -265,13 +261,12 @@ final class DutyRunnerTest {
     Error error = new OutOfMemoryError("as the test wants it");
     Duty duty =
         Duty.named("work", USUAL.startingAtOnce())
-            .running(
-                () -> {
-                  if (isWrapped) {
-                    CompletableFuture.failedFuture(error).get();
-                  }
-                  throw error;
-                });
+            .running(() -> {
+              if (isWrapped) {
+                CompletableFuture.failedFuture(error).get();
+              }
+              throw error;
+            });
 
     runner.start(duty);
 
@@ -288,15 +283,14 @@ final class DutyRunnerTest {
     AtomicInteger steps = new AtomicInteger();
     Duty duty =
         Duty.named("work", USUAL)
-            .running(
-                () -> {
-                  if (steps.incrementAndGet() == 1) {
-                    if (isWrapped) {
-                      CompletableFuture.failedFuture(error).get();
-                    }
-                    throw error;
-                  }
-                });
+            .running(() -> {
+              if (steps.incrementAndGet() == 1) {
+                if (isWrapped) {
+                  CompletableFuture.failedFuture(error).get();
+                }
+                throw error;
+              }
+            });
     DutyLoop loop = new DutyLoop(duty, runner, log);
 
     assertThat(loop.step()).isEqualTo(SECOND);
@@ -361,12 +355,11 @@ final class DutyRunnerTest {
 
     Thread.ofPlatform()
         .uncaughtExceptionHandler((_, thrown) -> handled.add(thrown))
-        .start(
-            () -> {
-              Failures.escalateError(null);
-              Failures.escalateError(new CompletionException(new IOException()));
-              Failures.escalateError(new CompletionException(error));
-            })
+        .start(() -> {
+          Failures.escalateError(null);
+          Failures.escalateError(new CompletionException(new IOException()));
+          Failures.escalateError(new CompletionException(error));
+        })
         .join();
 
     assertThat(handled).containsExactly(error);
@@ -398,10 +391,9 @@ final class DutyRunnerTest {
   @Test
   void anExcuseThatFailsIsNoExcuse() {
     failure = new TimeoutException();
-    runner.excuseUnavailabilityWhile(
-        () -> {
-          throw new IllegalStateException();
-        });
+    runner.excuseUnavailabilityWhile(() -> {
+      throw new IllegalStateException();
+    });
 
     pauses(failing(USUAL), 50);
 
@@ -477,12 +469,11 @@ final class DutyRunnerTest {
   private DutyLoop failing(Schedule schedule) {
     return runner.add(
         Duty.named("work", schedule)
-            .running(
-                () -> {
-                  if (failure != null) {
-                    throw failure;
-                  }
-                }),
+            .running(() -> {
+              if (failure != null) {
+                throw failure;
+              }
+            }),
         log);
   }
 

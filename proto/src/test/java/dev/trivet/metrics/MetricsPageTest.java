@@ -20,13 +20,12 @@ final class MetricsPageTest {
   @Test
   void integersAreWrittenWithoutFractionOrExponent() {
     String text =
-        render(
-            page -> {
-              page.gauge("a", "Help.", 123_456_789_012L);
-              page.gauge("b", "Help.", 1_700_000_000.25);
-              page.gauge("c", "Help.", Double.POSITIVE_INFINITY);
-              page.counter("d_total", "Help.", 1);
-            });
+        render(page -> {
+          page.gauge("a", "Help.", 123_456_789_012L);
+          page.gauge("b", "Help.", 1_700_000_000.25);
+          page.gauge("c", "Help.", Double.POSITIVE_INFINITY);
+          page.counter("d_total", "Help.", 1);
+        });
 
     assertThat(text.lines())
         .contains("a 123456789012", "b 1700000000.25", "c +Inf", "d_total 1")

@@ -201,12 +201,11 @@ public final class ClientApi implements AutoCloseable {
             layers.wallClock());
     AuthInterceptor authInterceptor = authentication.guard();
     Monitoring monitoring = new Monitoring(monitored(layers), authInterceptor);
-    monitoring.add(
-        page ->
-            page.counter(
-                "etcd_server_proposals_failed_total",
-                "Proposals that failed.",
-                leaderWait.failedWrites()));
+    monitoring.add(page ->
+        page.counter(
+            "etcd_server_proposals_failed_total",
+            "Proposals that failed.",
+            leaderWait.failedWrites()));
     WatchService watches =
         new WatchService(
             layers.hub(), layers.events(), requirement, headers, watchIdle, authInterceptor);

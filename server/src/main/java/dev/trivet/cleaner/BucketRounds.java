@@ -40,12 +40,11 @@ final class BucketRounds {
     boolean isLast = found.size() < policy.pageRows();
     next = isLast ? SmallObjects.FIRST_VOLUME : found.lastKey() + 1;
     List<VolumeRecord> volumes = new ArrayList<>();
-    found.forEach(
-        (id, totals) -> {
-          if (hasWork(rows, id, totals) && !isBeingRestored(rows, id)) {
-            volumes.add(asVolume(rows, id));
-          }
-        });
+    found.forEach((id, totals) -> {
+      if (hasWork(rows, id, totals) && !isBeingRestored(rows, id)) {
+        volumes.add(asVolume(rows, id));
+      }
+    });
     return new Page(volumes, from, isLast ? Long.MAX_VALUE : next);
   }
 
@@ -68,10 +67,9 @@ final class BucketRounds {
   static boolean isBeingRestored(Rows rows, long id) {
     return RestoreJobs.all(rows).stream()
         .map(RestoreJob::getPlan)
-        .anyMatch(
-            plan ->
-                plan.getKind() == Section.Kind.CLUSTER
-                    || (plan.getKind() == Section.Kind.BUCKET
-                        && SmallObjects.of(plan.getName()).volume() == id));
+        .anyMatch(plan ->
+            plan.getKind() == Section.Kind.CLUSTER
+                || (plan.getKind() == Section.Kind.BUCKET
+                    && SmallObjects.of(plan.getName()).volume() == id));
   }
 }

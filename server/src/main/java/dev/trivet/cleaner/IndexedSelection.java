@@ -91,10 +91,9 @@ final class IndexedSelection {
 
   private void addSmall(SpaceIndex index) {
     boolean wasEmpty = extents.isEmpty();
-    index.visitSmall(
-        usage ->
-            !policy.isSmall(usage.counts().getSizeBytes(), usage.counts().getSlices())
-                || add(index, usage));
+    index.visitSmall(usage ->
+        !policy.isSmall(usage.counts().getSizeBytes(), usage.counts().getSlices())
+            || add(index, usage));
     if (wasEmpty && extents.size() == 1) {
       // There is nothing to merge it with.
       extents.clear();

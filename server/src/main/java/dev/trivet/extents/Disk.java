@@ -74,16 +74,15 @@ final class Disk {
 
   /** Lends the work a buffer, which it must not retain. */
   <T> T withBuffer(BufferedWork<T> work) throws IOException {
-    return operations.callInPlace(
-        () -> {
-          ByteBuffer free = buffers.pollFirst();
-          ByteBuffer buffer = free == null ? allocateBuffer() : free.clear();
-          try {
-            return work.run(buffer);
-          } finally {
-            buffers.addFirst(buffer);
-          }
-        });
+    return operations.callInPlace(() -> {
+      ByteBuffer free = buffers.pollFirst();
+      ByteBuffer buffer = free == null ? allocateBuffer() : free.clear();
+      try {
+        return work.run(buffer);
+      } finally {
+        buffers.addFirst(buffer);
+      }
+    });
   }
 
   /**
@@ -123,13 +122,12 @@ final class Disk {
     }
     onlyWrite.acquireUninterruptibly();
     try {
-      directWrites.run(
-          () -> {
-            for (int done = 0; done < bytes.remaining(); done += STEP_BYTES) {
-              int length = Math.min(STEP_BYTES, bytes.remaining() - done);
-              file.write(bytes.slice(bytes.position() + done, length), offset + done);
-            }
-          });
+      directWrites.run(() -> {
+        for (int done = 0; done < bytes.remaining(); done += STEP_BYTES) {
+          int length = Math.min(STEP_BYTES, bytes.remaining() - done);
+          file.write(bytes.slice(bytes.position() + done, length), offset + done);
+        }
+      });
     } finally {
       onlyWrite.release();
     }

@@ -104,15 +104,14 @@ final class ExtentDirectory {
       return;
     }
     try {
-      disk.run(
-          () -> {
-            try {
-              // Never create the parent: if that is missing, the disk is gone.
-              Files.createDirectory(shard);
-            } catch (FileAlreadyExistsException _) {
-              // Created concurrently for another extent, whose thread may not have synced it yet.
-            }
-          });
+      disk.run(() -> {
+        try {
+          // Never create the parent: if that is missing, the disk is gone.
+          Files.createDirectory(shard);
+        } catch (FileAlreadyExistsException _) {
+          // Created concurrently for another extent, whose thread may not have synced it yet.
+        }
+      });
       disk.sync(() -> Directories.sync(root));
     } catch (IOException e) {
       throw Disk.failure("creating the directory " + shard, e);
@@ -121,11 +120,10 @@ final class ExtentDirectory {
   }
 
   void delete(ExtentId id) throws IOException {
-    disk.run(
-        () -> {
-          Files.deleteIfExists(intact(id));
-          Files.deleteIfExists(damaged(id));
-        });
+    disk.run(() -> {
+      Files.deleteIfExists(intact(id));
+      Files.deleteIfExists(damaged(id));
+    });
   }
 
   void deleteDamaged(ExtentId id) throws IOException {
@@ -171,17 +169,16 @@ final class ExtentDirectory {
    * @return false if it stopped after {@code maxNames} names
    */
   boolean listIntact(int partition, long maxNames, Consumer<ExtentId> onIntact) throws IOException {
-    return disk.call(
-        () ->
-            list(
-                partition,
-                maxNames,
-                name -> {
-                  ExtentId id = id(name, partition, INTACT);
-                  if (id != null) {
-                    onIntact.accept(id);
-                  }
-                }));
+    return disk.call(() ->
+        list(
+            partition,
+            maxNames,
+            name -> {
+              ExtentId id = id(name, partition, INTACT);
+              if (id != null) {
+                onIntact.accept(id);
+              }
+            }));
   }
 
   /** Reports the incomplete and the damaged files of a partition, and logs unknown ones. */

@@ -95,16 +95,15 @@ final class ExtentReader implements AutoCloseable {
   private static ExtentReader open(Disk disk, Path file, ExtentId id, boolean salvages)
       throws IOException {
     try {
-      return disk.call(
-          () -> {
-            FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-            try {
-              return new ExtentReader(disk, id, channel, salvages);
-            } catch (IOException | RuntimeException e) {
-              channel.close();
-              throw e;
-            }
-          });
+      return disk.call(() -> {
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+        try {
+          return new ExtentReader(disk, id, channel, salvages);
+        } catch (IOException | RuntimeException e) {
+          channel.close();
+          throw e;
+        }
+      });
     } catch (IOException e) {
       if (Disk.isUnreadable(e)) {
         throw ExtentFormat.unreadable(id, e);

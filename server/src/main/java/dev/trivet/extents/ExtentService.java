@@ -59,14 +59,13 @@ public final class ExtentService extends ExtentsGrpc.ExtentsImplBase {
     ReadCall reading = new ReadCall(local, request, serverCall(response));
     Thread.ofVirtual()
         .name("extent-read")
-        .start(
-            () -> {
-              try {
-                reading.run();
-              } finally {
-                reads.release();
-              }
-            });
+        .start(() -> {
+          try {
+            reading.run();
+          } finally {
+            reads.release();
+          }
+        });
   }
 
   @Override

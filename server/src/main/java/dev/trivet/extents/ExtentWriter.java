@@ -87,18 +87,17 @@ final class ExtentWriter implements AutoCloseable {
       LocalExtents owner, Disk disk, ExtentId id, Path whole, long beganMillis) {
     Path part = whole.resolveSibling(whole.getFileName() + ExtentDirectory.PART);
     try {
-      return disk.call(
-          () -> {
-            // Truncates a leftover that could not be removed. The owner prevents concurrent
-            // writers.
-            FileChannel channel =
-                FileChannel.open(
-                    part,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.WRITE);
-            return new ExtentWriter(owner, disk, id, whole, part, channel, beganMillis);
-          });
+      return disk.call(() -> {
+        // Truncates a leftover that could not be removed. The owner prevents concurrent
+        // writers.
+        FileChannel channel =
+            FileChannel.open(
+                part,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.WRITE);
+        return new ExtentWriter(owner, disk, id, whole, part, channel, beganMillis);
+      });
     } catch (IOException e) {
       throw Disk.failure("creating " + part, e);
     }
@@ -184,15 +183,14 @@ final class ExtentWriter implements AutoCloseable {
     try {
       // The kernel reports a failed write-back only once, so the last sync alone proves nothing.
       syncing.await();
-      disk.sync(
-          () -> {
-            file.close();
-            writeHeaderAndTrailer(chosen, crc64);
-            channel.force(true);
-            channel.close();
-            Files.move(part, whole, StandardCopyOption.ATOMIC_MOVE);
-            syncDirectory();
-          });
+      disk.sync(() -> {
+        file.close();
+        writeHeaderAndTrailer(chosen, crc64);
+        channel.force(true);
+        channel.close();
+        Files.move(part, whole, StandardCopyOption.ATOMIC_MOVE);
+        syncDirectory();
+      });
     } catch (IOException e) {
       throw Disk.failure("completing " + whole, e);
     }
@@ -266,14 +264,13 @@ final class ExtentWriter implements AutoCloseable {
       return;
     }
     var _ =
-        disk.withBuffer(
-            buffer -> {
-              for (int at = 0; at < bytes.limit(); at += buffer.capacity()) {
-                int step = Math.min(buffer.capacity(), bytes.limit() - at);
-                file.writeCached(buffer.limit(step).put(0, bytes, at, step), offset + at);
-              }
-              return true;
-            });
+        disk.withBuffer(buffer -> {
+          for (int at = 0; at < bytes.limit(); at += buffer.capacity()) {
+            int step = Math.min(buffer.capacity(), bytes.limit() - at);
+            file.writeCached(buffer.limit(step).put(0, bytes, at, step), offset + at);
+          }
+          return true;
+        });
   }
 
   private void writeHeaderAndTrailer(Format chosen, long crc64) throws IOException {

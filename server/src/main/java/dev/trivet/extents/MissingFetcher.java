@@ -220,11 +220,10 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   }
 
   private void round() throws IOException, InterruptedException {
-    local.tidy(
-        () -> {
-          progress.note();
-          return isClosing;
-        });
+    local.tidy(() -> {
+      progress.note();
+      return isClosing;
+    });
     // Read first, so that a snapshot installed meanwhile triggers another comparison.
     long now = asked.get();
     BitSet held = placement.heldPartitions();

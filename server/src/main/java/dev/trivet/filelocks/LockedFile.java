@@ -57,14 +57,12 @@ final class LockedFile {
   /** The other sessions that hold a range in the way of these, each with its first such range. */
   SequencedMap<Long, LockRange> conflicts(long sessionId, List<LockRange> wanted) {
     SequencedMap<Long, LockRange> found = new LinkedHashMap<>(0);
-    held.forEach(
-        (holder, ranges) -> {
-          LockRange conflict =
-              holder == sessionId ? null : LockRanges.firstConflict(ranges, wanted);
-          if (conflict != null) {
-            found.put(holder, conflict);
-          }
-        });
+    held.forEach((holder, ranges) -> {
+      LockRange conflict = holder == sessionId ? null : LockRanges.firstConflict(ranges, wanted);
+      if (conflict != null) {
+        found.put(holder, conflict);
+      }
+    });
     return found;
   }
 

@@ -154,13 +154,12 @@ final class VolumeLocks {
     long first = request.getReport().getFirstSequence();
     if (first != 0) {
       Map.copyOf(holder.files)
-          .forEach(
-              (inode, sequence) -> {
-                if (sequence < first) {
-                  LockUpdate none = LockUpdate.newBuilder().setInode(inode).build();
-                  var _ = withFile(inode, file -> replace(request, holder, file, none, true));
-                }
-              });
+          .forEach((inode, sequence) -> {
+            if (sequence < first) {
+              LockUpdate none = LockUpdate.newBuilder().setInode(inode).build();
+              var _ = withFile(inode, file -> replace(request, holder, file, none, true));
+            }
+          });
       unreported.remove(request.getSessionId());
     }
     return LockResult.DONE;

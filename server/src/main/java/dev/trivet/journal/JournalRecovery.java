@@ -172,10 +172,9 @@ public final class JournalRecovery implements AutoCloseable {
             .filter(member -> journal.getHoldersList().contains(member.id()))
             .toList();
     BlockingQueue<JournalTail> responses = new LinkedBlockingQueue<>();
-    others.forEach(
-        member ->
-            Thread.startVirtualThread(
-                () -> responses.add(orUnknown(() -> readTail(member, position)))));
+    others.forEach(member ->
+        Thread.startVirtualThread(
+            () -> responses.add(orUnknown(() -> readTail(member, position)))));
     for (int count = 0; count < others.size() && !JournalReplay.hasEntries(tails); count++) {
       Duration limit = JournalReplay.isAtEnd(journal, tails) ? GRACE : RESPONSE_LIMIT;
       JournalTail tail = responses.poll(limit.toNanos(), TimeUnit.NANOSECONDS);

@@ -68,12 +68,11 @@ public final class NamedExtents {
   /** The slices that no row of an extent confirms. */
   public static List<Slice> unknown(Rows rows, List<Slice> slices) {
     return slices.stream()
-        .filter(
-            slice -> {
-              ExtentRecord row = ObjectQueries.extent(rows, id(slice));
-              // Apply rejects new references to garbage.
-              return row == null || (row.getReferences() > 0 && !fits(slice, row.getSizeBytes()));
-            })
+        .filter(slice -> {
+          ExtentRecord row = ObjectQueries.extent(rows, id(slice));
+          // Apply rejects new references to garbage.
+          return row == null || (row.getReferences() > 0 && !fits(slice, row.getSizeBytes()));
+        })
         .toList();
   }
 

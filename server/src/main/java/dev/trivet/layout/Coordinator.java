@@ -162,10 +162,8 @@ public final class Coordinator {
     return layout.members().stream()
         .filter(member -> !member.getIsAway())
         .map(this::contact)
-        .filter(
-            contact ->
-                contact.isReachable
-                    || seen.nowMillis - contact.sinceMillis < UPLOADER_SILENCE_MILLIS)
+        .filter(contact ->
+            contact.isReachable || seen.nowMillis - contact.sinceMillis < UPLOADER_SILENCE_MILLIS)
         .mapToLong(Contact::oldestUploadEpoch)
         .min()
         .orElse(0);

@@ -68,26 +68,23 @@ public final class MoveAdmission {
         .forEach(
             move -> growth.merge(move.getIncoming(), sizes.of(move.getPartition()), Long::sum));
     plan.moves()
-        .forEach(
-            move ->
-                growth.computeIfPresent(
-                    move.getOutgoing(), (_, bytes) -> bytes - sizes.of(move.getPartition())));
+        .forEach(move ->
+            growth.computeIfPresent(
+                move.getOutgoing(), (_, bytes) -> bytes - sizes.of(move.getPartition())));
     Map<String, Long> room = room(layout, views);
     boolean fitsElsewhere = fits(plan.layout(), views, sizes);
-    growth.forEach(
-        (receiver, bytes) -> {
-          Long left = room.get(receiver);
-          if (left == null) {
-            throw ErrorCode.UNREACHABLE.exception(
-                "cannot drain %s: %s would receive data, but is unreachable"
-                    .formatted(name, receiver));
-          }
-          if (bytes > left && !fitsElsewhere) {
-            throw ErrorCode.NO_SPACE.exception(
-                "cannot drain %s: %s would receive about %d MiB, but has room for %d MiB"
-                    .formatted(name, receiver, Math.ceilDiv(bytes, 1 << 20), left >> 20));
-          }
-        });
+    growth.forEach((receiver, bytes) -> {
+      Long left = room.get(receiver);
+      if (left == null) {
+        throw ErrorCode.UNREACHABLE.exception(
+            "cannot drain %s: %s would receive data, but is unreachable".formatted(name, receiver));
+      }
+      if (bytes > left && !fitsElsewhere) {
+        throw ErrorCode.NO_SPACE.exception(
+            "cannot drain %s: %s would receive about %d MiB, but has room for %d MiB"
+                .formatted(name, receiver, Math.ceilDiv(bytes, 1 << 20), left >> 20));
+      }
+    });
   }
 
   /** Throws NO_SPACE if the data fits now, but would not with this label. */

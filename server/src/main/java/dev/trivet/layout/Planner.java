@@ -91,15 +91,14 @@ public final class Planner {
     MinCostFlow flow = new MinCostFlow();
     List<Map.Entry<String, Vertex>> members = new ArrayList<>();
     Set<String> withRoom = names(layout, member -> Shares.rank(member) == 0 && !member.getIsFull());
-    shares.forEach(
-        (name, share) -> {
-          Vertex member = flow.addVertex();
-          var _ = flow.addEdge(member, flow.sink, share, 0);
-          if (!full.isEmpty() && withRoom.contains(name)) {
-            var _ = flow.addEdge(member, flow.sink, Layout.PARTITIONS, EXCESS_COST);
-          }
-          members.add(Map.entry(name, member));
-        });
+    shares.forEach((name, share) -> {
+      Vertex member = flow.addVertex();
+      var _ = flow.addEdge(member, flow.sink, share, 0);
+      if (!full.isEmpty() && withRoom.contains(name)) {
+        var _ = flow.addEdge(member, flow.sink, Layout.PARTITIONS, EXCESS_COST);
+      }
+      members.add(Map.entry(name, member));
+    });
     // Mixed holder sets let all members share the work when one of them is lost.
     Random tieBreaker = new Random(members.size());
     List<Map<String, Edge>> choices = new ArrayList<>();

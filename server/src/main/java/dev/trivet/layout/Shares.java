@@ -32,15 +32,13 @@ final class Shares {
         .forEach(
             partition -> partition.holders().forEach(name -> held.merge(name, 1, Integer::sum)));
     Comparator<LayoutMember> byLoad =
-        Comparator.comparing(
-                (LayoutMember member) ->
-                    member.getIsFull()
-                        && shares.getOrDefault(member.getName(), 0)
-                            >= held.getOrDefault(member.getName(), 0))
-            .thenComparingDouble(
-                member ->
-                    (shares.getOrDefault(member.getName(), 0) + 1.0)
-                        / Math.max(1, member.getCapacityBytes()));
+        Comparator.comparing((LayoutMember member) ->
+                member.getIsFull()
+                    && shares.getOrDefault(member.getName(), 0)
+                        >= held.getOrDefault(member.getName(), 0))
+            .thenComparingDouble(member ->
+                (shares.getOrDefault(member.getName(), 0) + 1.0)
+                    / Math.max(1, member.getCapacityBytes()));
     Map<String, Integer> inDomain = new HashMap<>();
     for (int copy = 0; copy < Layout.COPIES * Layout.PARTITIONS; copy++) {
       String name = Collections.min(open, byLoad).getName();

@@ -26,11 +26,10 @@ final class LeaseForwardingService extends LeasesGrpc.LeasesImplBase {
     reply(
         lessor
             .renewHere(ids)
-            .thenApply(
-                seconds ->
-                    RenewLeasesResponse.newBuilder()
-                        .addAllTtlSeconds(Arrays.stream(seconds).boxed().toList())
-                        .build()),
+            .thenApply(seconds ->
+                RenewLeasesResponse.newBuilder()
+                    .addAllTtlSeconds(Arrays.stream(seconds).boxed().toList())
+                    .build()),
         observer);
   }
 

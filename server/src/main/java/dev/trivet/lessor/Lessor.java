@@ -364,9 +364,8 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   private boolean propose(CommandLog known, long term, List<Deadlines.Overdue> overdue)
       throws InterruptedException, ExecutionException, TimeoutException {
     ExpireLeases.Builder expire = ExpireLeases.newBuilder().setTerm(term);
-    overdue.forEach(
-        each ->
-            expire.addLeases(OverdueLease.newBuilder().setId(each.id()).setGrant(each.grant())));
+    overdue.forEach(each ->
+        expire.addLeases(OverdueLease.newBuilder().setId(each.id()).setGrant(each.grant())));
     Command command = Command.newBuilder().setExpireLeases(expire).build();
     try {
       Outcome outcome = await(known.propose(command)).outcome();

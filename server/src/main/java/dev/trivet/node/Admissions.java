@@ -131,10 +131,9 @@ final class Admissions {
 
   private static Optional<Member> at(PlaceRecord place, List<Member> members) {
     return members.stream()
-        .filter(
-            member ->
-                place.getAddressesList().contains(member.peerAddress())
-                    || place.getAddressesList().contains(member.raftAddress()))
+        .filter(member ->
+            place.getAddressesList().contains(member.peerAddress())
+                || place.getAddressesList().contains(member.raftAddress()))
         .findFirst();
   }
 }

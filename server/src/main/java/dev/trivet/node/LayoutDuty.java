@@ -162,25 +162,22 @@ final class LayoutDuty {
           case TRANSFER_LEADERSHIP -> membership.transferLeadership(change.name());
         };
     return result
-        .thenRun(
-            () ->
-                LOG.info(
-                    getMarker("LayoutDuty.voters-changed"),
-                    "voters: {} {}",
-                    change.kind(),
-                    change.name()))
-        .exceptionallyCompose(
-            failure -> {
-              Failures.escalateError(failure);
-              LOG.info(
-                  getMarker("LayoutDuty.voter-change-failed"),
-                  "voters: {} {} failed and will be retried: {}",
-                  change.kind(),
-                  change.name(),
-                  failure.getMessage());
-              return CompletableFuture.runAsync(
-                  () -> {},
-                  CompletableFuture.delayedExecutor(VOTER_BACKOFF_SECONDS, TimeUnit.SECONDS));
-            });
+        .thenRun(() ->
+            LOG.info(
+                getMarker("LayoutDuty.voters-changed"),
+                "voters: {} {}",
+                change.kind(),
+                change.name()))
+        .exceptionallyCompose(failure -> {
+          Failures.escalateError(failure);
+          LOG.info(
+              getMarker("LayoutDuty.voter-change-failed"),
+              "voters: {} {} failed and will be retried: {}",
+              change.kind(),
+              change.name(),
+              failure.getMessage());
+          return CompletableFuture.runAsync(
+              () -> {}, CompletableFuture.delayedExecutor(VOTER_BACKOFF_SECONDS, TimeUnit.SECONDS));
+        });
   }
 }

@@ -43,10 +43,9 @@ public record PeerCall(PeerNetwork peers, Member member, CallOptions options, Co
                       member.name() + " " + text + ": " + failure.getMessage(), failure);
             });
     try {
-      life.run(
-          () ->
-              ClientCalls.asyncUnaryCall(
-                  peers.channel(member).newCall(method, options), request, response));
+      life.run(() ->
+          ClientCalls.asyncUnaryCall(
+              peers.channel(member).newCall(method, options), request, response));
     } catch (RuntimeException e) {
       // For example, the channel is shut down.
       response.onError(e);

@@ -75,15 +75,14 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
             .filter(member -> !member.incarnation().equals(self.incarnation()))
             .toList();
     open.entrySet()
-        .removeIf(
-            entry -> {
-              boolean isGone =
-                  others.stream().noneMatch(other -> Place.of(other).equals(entry.getKey()));
-              if (isGone) {
-                entry.getValue().shutdown();
-              }
-              return isGone;
-            });
+        .removeIf(entry -> {
+          boolean isGone =
+              others.stream().noneMatch(other -> Place.of(other).equals(entry.getKey()));
+          if (isGone) {
+            entry.getValue().shutdown();
+          }
+          return isGone;
+        });
     for (Place place : List.copyOf(framed.keySet())) {
       if (!open.containsKey(place)) {
         requireNonNull(framed.remove(place)).close();

@@ -25,15 +25,14 @@ public final class PeerErrors {
   /** Completes a unary call with the result of a future, or with its encoded failure. */
   public static <T> void reply(CompletableFuture<T> response, StreamObserver<T> observer) {
     var _ =
-        response.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                observer.onNext(value);
-                observer.onCompleted();
-              } else {
-                observer.onError(toStatus(failure));
-              }
-            });
+        response.whenComplete((value, failure) -> {
+          if (failure == null) {
+            observer.onNext(value);
+            observer.onCompleted();
+          } else {
+            observer.onError(toStatus(failure));
+          }
+        });
   }
 
   /** The exception that the other node threw; null for a transport failure. */

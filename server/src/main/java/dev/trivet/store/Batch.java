@@ -231,14 +231,13 @@ public final class Batch implements Rows {
     }
     undo.clear();
     recording = false;
-    spilled.replay(
-        (table, key, value) -> {
-          if (value == null) {
-            delete(table, key);
-          } else {
-            put(table, key, value);
-          }
-        });
+    spilled.replay((table, key, value) -> {
+      if (value == null) {
+        delete(table, key);
+      } else {
+        put(table, key, value);
+      }
+    });
   }
 
   @Override
@@ -255,12 +254,11 @@ public final class Batch implements Rows {
   void forEachChanged(Table table, Visitor visitor) {
     cells
         .getOrDefault(table, Collections.emptyNavigableMap())
-        .forEach(
-            (key, cell) -> {
-              if (cell.isChanged()) {
-                visitor.visit(key, cell.before, cell.now);
-              }
-            });
+        .forEach((key, cell) -> {
+          if (cell.isChanged()) {
+            visitor.visit(key, cell.before, cell.now);
+          }
+        });
     for (MergedCursor.Row row : inserted.getOrDefault(table, List.of())) {
       visitor.visit(row.key(), null, row.value());
     }

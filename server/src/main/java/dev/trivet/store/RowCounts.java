@@ -63,11 +63,10 @@ public final class RowCounts {
     /** Call once the write has succeeded. */
     public void committed() {
       if (changes != null) {
-        changes.forEach(
-            (prefix, change) -> {
-              long count = counts.addAndGet(prefix, change);
-              assert count >= 0 : "a negative count of rows";
-            });
+        changes.forEach((prefix, change) -> {
+          long count = counts.addAndGet(prefix, change);
+          assert count >= 0 : "a negative count of rows";
+        });
       }
     }
 

@@ -77,13 +77,11 @@ final class SmallSstCompactor implements AutoCloseable {
       Map<String, List<TableFile>> files = sortedFiles();
       families
           .existing()
-          .forEach(
-              (table, family) -> {
-                for (Group group :
-                    SmallFiles.in(files.getOrDefault(table.familyName(), List.of()))) {
-                  join(family, group, options);
-                }
-              });
+          .forEach((table, family) -> {
+            for (Group group : SmallFiles.in(files.getOrDefault(table.familyName(), List.of()))) {
+              join(family, group, options);
+            }
+          });
       maybeFreeInlineValues();
     } finally {
       turn.release();

@@ -334,20 +334,18 @@ public final class Store implements AutoCloseable {
    * Blocks until it is done, or until the tables are about to be replaced or closed.
    */
   public void reclaim() {
-    withoutReplacement(
-        () -> {
-          flush();
-          open.reclaim(usableBytes() / 2);
-        });
+    withoutReplacement(() -> {
+      flush();
+      open.reclaim(usableBytes() / 2);
+    });
   }
 
   /** Like {@link #reclaim()}, but writes at most this many bytes. */
   public void reclaim(long spareBytes) {
-    withoutReplacement(
-        () -> {
-          flush();
-          open.reclaim(spareBytes);
-        });
+    withoutReplacement(() -> {
+      flush();
+      open.reclaim(spareBytes);
+    });
   }
 
   /** The result of {@link #purgeContent}. */

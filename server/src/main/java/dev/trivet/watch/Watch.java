@@ -118,11 +118,10 @@ public final class Watch {
       next = after;
     } else {
       isInside = !wanted.getLast().isLast();
-      tell(
-          to -> {
-            to.onEvents(wanted);
-            next = after;
-          });
+      tell(to -> {
+        to.onEvents(wanted);
+        next = after;
+      });
     }
   }
 

@@ -89,14 +89,13 @@ public final class ApiCluster implements AutoCloseable {
   public ApiNode leader() {
     await()
         .atMost(PATIENCE)
-        .until(
-            () ->
-                nodes.stream().filter(ApiNode::isLeader).count() == 1
-                    && nodes.stream()
-                            .map(node -> String.valueOf(node.replica.leadership().leader()))
-                            .distinct()
-                            .count()
-                        == 1);
+        .until(() ->
+            nodes.stream().filter(ApiNode::isLeader).count() == 1
+                && nodes.stream()
+                        .map(node -> String.valueOf(node.replica.leadership().leader()))
+                        .distinct()
+                        .count()
+                    == 1);
     return nodes.stream().filter(ApiNode::isLeader).findFirst().orElseThrow();
   }
 
@@ -150,12 +149,10 @@ public final class ApiCluster implements AutoCloseable {
     }
     await()
         .atMost(limit)
-        .until(
-            () -> {
-              propose(
-                  leader, Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(10)));
-              return isOver.getAsBoolean();
-            });
+        .until(() -> {
+          propose(leader, Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(10)));
+          return isOver.getAsBoolean();
+        });
   }
 
   private static void propose(ApiNode node, Command.Builder command) {

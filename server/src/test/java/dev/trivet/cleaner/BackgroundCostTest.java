@@ -29,102 +29,97 @@ final class BackgroundCostTest {
   @ParameterizedTest
   @ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.HIGHEST})
   void aNewLeadersCleanerReadsOnlyWhatChanged(int levelOfTheData) {
-    assertSameCost(
-        pages -> {
-          TestVolume node = new TestVolume(levelOfTheData);
-          long file = node.create("file");
-          write(node, file, 0, pages);
-          node.upgrade();
-          node.sweep();
-          write(node, file, 20, 180);
+    assertSameCost(pages -> {
+      TestVolume node = new TestVolume(levelOfTheData);
+      long file = node.create("file");
+      write(node, file, 0, pages);
+      node.upgrade();
+      node.sweep();
+      write(node, file, 20, 180);
 
-          long rows = node.rowsReadBy(() -> node.clean(node.cleaner(CleanerPolicy.DEFAULT)));
+      long rows = node.rowsReadBy(() -> node.clean(node.cleaner(CleanerPolicy.DEFAULT)));
 
-          assertThat(node.extents.uploadedBytes).isEqualTo(40L * PAGE.size());
-          return rows;
-        });
+      assertThat(node.extents.uploadedBytes).isEqualTo(40L * PAGE.size());
+      return rows;
+    });
   }
 
   @Test
   void packingAndEmptyingPacksReadOnlyWhatChanged() {
-    assertSameCost(
-        size -> {
-          TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
-          TestBucket bucket = TestBucket.create(node, "bucket");
-          ByteString object = ByteString.copyFrom(new byte[4 << 10]);
-          Runnable clean = () -> node.clean(node.cleaner(CleanerPolicy.DEFAULT));
-          IntStream.range(0, 300).forEach(i -> bucket.put("first" + i, object));
-          clean.run();
-          IntStream.range(0, size * 3 / 10).forEach(i -> bucket.put("more" + i, object));
-          clean.run();
-          node.extents.uploadedBytes = 0;
-          List.copyOf(bucket.versions.subList(0, 200)).forEach(bucket::delete);
-          IntStream.range(0, 300).forEach(i -> bucket.put("new" + i, object));
+    assertSameCost(size -> {
+      TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
+      TestBucket bucket = TestBucket.create(node, "bucket");
+      ByteString object = ByteString.copyFrom(new byte[4 << 10]);
+      Runnable clean = () -> node.clean(node.cleaner(CleanerPolicy.DEFAULT));
+      IntStream.range(0, 300).forEach(i -> bucket.put("first" + i, object));
+      clean.run();
+      IntStream.range(0, size * 3 / 10).forEach(i -> bucket.put("more" + i, object));
+      clean.run();
+      node.extents.uploadedBytes = 0;
+      List.copyOf(bucket.versions.subList(0, 200)).forEach(bucket::delete);
+      IntStream.range(0, 300).forEach(i -> bucket.put("new" + i, object));
 
-          long rows = node.rowsReadBy(clean);
+      long rows = node.rowsReadBy(clean);
 
-          assertThat(node.extents.uploadedBytes).isEqualTo((100L + 300) * object.size());
-          return rows;
-        });
+      assertThat(node.extents.uploadedBytes).isEqualTo((100L + 300) * object.size());
+      return rows;
+    });
   }
 
   @ParameterizedTest
   @ValueSource(ints = {FeatureLevel.LAYOUT, FeatureLevel.HIGHEST})
   void deletingASnapshotReadsOnlyTheRowsThatWereSavedForIt(int levelOfTheData) {
-    assertSameCost(
-        pages -> {
-          TestVolume node = new TestVolume(levelOfTheData);
-          long file = node.create("file");
-          write(node, file, 0, pages);
-          for (String name : List.of("older", "expired", "newer")) {
-            snapshot(node, name);
-            write(node, file, 0, name.equals("expired") ? PAGES_PER_EXTENT : pages);
-          }
-          node.upgrade();
-          node.sweep();
-          int extents = node.extents.files.size();
-          Command.Builder delete = Command.newBuilder();
-          delete.getVolumeSnapshotBuilder().getDeleteBuilder().setVolume("v").setName("expired");
-          node.accept(delete);
+    assertSameCost(pages -> {
+      TestVolume node = new TestVolume(levelOfTheData);
+      long file = node.create("file");
+      write(node, file, 0, pages);
+      for (String name : List.of("older", "expired", "newer")) {
+        snapshot(node, name);
+        write(node, file, 0, name.equals("expired") ? PAGES_PER_EXTENT : pages);
+      }
+      node.upgrade();
+      node.sweep();
+      int extents = node.extents.files.size();
+      Command.Builder delete = Command.newBuilder();
+      delete.getVolumeSnapshotBuilder().getDeleteBuilder().setVolume("v").setName("expired");
+      node.accept(delete);
 
-          long rows = node.rowsReadBy(node::sweep);
+      long rows = node.rowsReadBy(node::sweep);
 
-          assertThat(node.extents.files).hasSize(extents - 1);
-          return rows;
-        });
+      assertThat(node.extents.files).hasSize(extents - 1);
+      return rows;
+    });
   }
 
   @Test
   void furtherSnapshotsCostAScrubOnlyTheirSavedRows() {
-    assertSameCost(
-        pages -> {
-          TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
-          long file = node.create("file");
-          write(node, file, 0, pages);
-          IntStream.range(0, pages / 20).forEach(i -> node.create("f" + i));
-          snapshot(node, "first");
-          long withOne = node.rowsReadBy(node::assertScrubIsClean);
-          for (int i = 0; i < 20; i++) {
-            write(node, file, i, i + 1);
-            snapshot(node, "s" + i);
-          }
+    assertSameCost(pages -> {
+      TestVolume node = new TestVolume(FeatureLevel.HIGHEST);
+      long file = node.create("file");
+      write(node, file, 0, pages);
+      IntStream.range(0, pages / 20).forEach(i -> node.create("f" + i));
+      snapshot(node, "first");
+      long withOne = node.rowsReadBy(node::assertScrubIsClean);
+      for (int i = 0; i < 20; i++) {
+        write(node, file, i, i + 1);
+        snapshot(node, "s" + i);
+      }
 
-          return node.rowsReadBy(node::assertScrubIsClean) - withOne;
-        });
+      return node.rowsReadBy(node::assertScrubIsClean) - withOne;
+    });
   }
 
   @Test
   void aStepOfTheBackfillIsBounded() {
-    assertSameCost(
-        pages -> {
-          TestVolume node = new TestVolume(FeatureLevel.LAYOUT);
-          write(node, node.create("file"), 0, pages);
-          long most = node.rowsReadBy(node::upgrade);
-          while (!node.read(SpaceIndex::isComplete)) {
-            most = Math.max(most, node.rowsReadBy(() -> node.sweepRows(500)));
-          }
-          return most;
-        });
+    assertSameCost(pages -> {
+      TestVolume node = new TestVolume(FeatureLevel.LAYOUT);
+      write(node, node.create("file"), 0, pages);
+      long most = node.rowsReadBy(node::upgrade);
+      while (!node.read(SpaceIndex::isComplete)) {
+        most = Math.max(most, node.rowsReadBy(() -> node.sweepRows(500)));
+      }
+      return most;
+    });
   }
 
   @Test

@@ -198,9 +198,8 @@ final class PackModelTest {
 
     private void assertEmpty(Table... tables) {
       assertThat(tables)
-          .allMatch(
-              table ->
-                  node.read(rows -> SnapshotChecks.values(rows, table, new byte[0])).isEmpty());
+          .allMatch(table ->
+              node.read(rows -> SnapshotChecks.values(rows, table, new byte[0])).isEmpty());
     }
 
     private void note(String situation, boolean hasOccurred) {

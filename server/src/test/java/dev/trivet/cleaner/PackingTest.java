@@ -40,12 +40,11 @@ final class PackingTest {
 
     ExtentId pack = SliceCopier.extentOf(other.location(other.versions.getFirst()));
     List<String> users =
-        node.read(
-            rows -> {
-              List<String> names = new ArrayList<>();
-              StoredData.forEachUser(rows, pack::equals, user -> names.add(user.getName()));
-              return names;
-            });
+        node.read(rows -> {
+          List<String> names = new ArrayList<>();
+          StoredData.forEachUser(rows, pack::equals, user -> names.add(user.getName()));
+          return names;
+        });
     assertThat(users).hasSize(20).allMatch(name -> name.startsWith("other/"));
     assertThat(node.extents.files).hasSize(2);
   }

@@ -45,16 +45,15 @@ final class SnapshotChecks {
     assertThat(found.keySet()).isEqualTo(model.paths.keySet());
     found.forEach(
         (path, attributes) -> assertThat(attributes.getInode()).isEqualTo(model.inode(path)));
-    model.files.forEach(
-        (inode, file) -> {
-          assertThat(content(view, inode, extents).toByteArray())
-              .as("content of file %d", inode)
-              .isEqualTo(file.content().toByteArray());
-          List<Xattr> xattrs =
-              VolumeQueries.xattrs(view.rows(), view.id(), inode).toMessage().getXattrsList();
-          assertThat(xattrs.isEmpty() ? ByteString.EMPTY : xattrs.getFirst().getValue())
-              .isEqualTo(file.xattr());
-        });
+    model.files.forEach((inode, file) -> {
+      assertThat(content(view, inode, extents).toByteArray())
+          .as("content of file %d", inode)
+          .isEqualTo(file.content().toByteArray());
+      List<Xattr> xattrs =
+          VolumeQueries.xattrs(view.rows(), view.id(), inode).toMessage().getXattrsList();
+      assertThat(xattrs.isEmpty() ? ByteString.EMPTY : xattrs.getFirst().getValue())
+          .isEqualTo(file.xattr());
+    });
     return found;
   }
 
@@ -84,10 +83,9 @@ final class SnapshotChecks {
     return parsed(view.rows(), Table.INODE, new byte[0], InodeRecord.parser()).stream()
         .map(InodeRecord::getAttributes)
         .filter(inode -> inode.getLinks() == 0 && inode.getStoredBytes() > 0)
-        .anyMatch(
-            inode ->
-                VolumeQueries.slices(view.rows(), view.id(), inode.getInode(), 0, Long.MAX_VALUE, 1)
-                    .isEmpty());
+        .anyMatch(inode ->
+            VolumeQueries.slices(view.rows(), view.id(), inode.getInode(), 0, Long.MAX_VALUE, 1)
+                .isEmpty());
   }
 
   /** Once the sweep is done, some snapshot reads each saved row. */
@@ -103,11 +101,10 @@ final class SnapshotChecks {
                 : 0;
         assertThat(SnapshotTable.all(rows, row.getLong(0)))
             .as("the snapshots that might read a saved row")
-            .anyMatch(
-                each ->
-                    each.getGeneration() > after
-                        && each.getGeneration() <= CopyOnWriteRows.generationOf(key)
-                        && each.getNextInode() > row.getLong(Long.BYTES));
+            .anyMatch(each ->
+                each.getGeneration() > after
+                    && each.getGeneration() <= CopyOnWriteRows.generationOf(key)
+                    && each.getNextInode() > row.getLong(Long.BYTES));
         previous = key;
       }
     }

@@ -462,25 +462,20 @@ final class SnapshotModelTest {
               Table.ORPHAN,
               Table.SESSION,
               Table.DUE)) {
-        check(
-            rows ->
-                assertThat(SnapshotChecks.values(rows, table, new byte[0]))
-                    .as(table.name())
-                    .isEmpty());
+        check(rows ->
+            assertThat(SnapshotChecks.values(rows, table, new byte[0])).as(table.name()).isEmpty());
       }
       check(SnapshotChecks::assertReferencesAreExact);
     }
 
     private void compare() {
-      check(
-          rows -> {
-            volumes.forEach(volume -> compare(rows, volume));
-            snapshotSessions.forEach(
-                (id, frozen) ->
-                    compare(VolumeView.of(rows, VolumeQueries.requireSession(rows, id)), frozen));
-            SnapshotChecks.assertReferencesAreExact(rows);
-            assertThat(IndexAudit.isConsistent(rows)).as("the index is consistent").isTrue();
-          });
+      check(rows -> {
+        volumes.forEach(volume -> compare(rows, volume));
+        snapshotSessions.forEach((id, frozen) ->
+            compare(VolumeView.of(rows, VolumeQueries.requireSession(rows, id)), frozen));
+        SnapshotChecks.assertReferencesAreExact(rows);
+        assertThat(IndexAudit.isConsistent(rows)).as("the index is consistent").isTrue();
+      });
     }
 
     private void compare(Rows rows, Volume volume) {
@@ -492,10 +487,9 @@ final class SnapshotModelTest {
       assertThat(live.volume().getSnapshots().getCount()).isEqualTo(volume.snapshots.size());
       if (!isUnfinishedClone(volume)) {
         assertThat(SnapshotAudit.suspects(rows, live.volume()))
-            .allMatch(
-                each ->
-                    SnapshotChecks.hasOrphanWithoutData(
-                        VolumeView.snapshot(rows, live.volume(), each)));
+            .allMatch(each ->
+                SnapshotChecks.hasOrphanWithoutData(
+                    VolumeView.snapshot(rows, live.volume(), each)));
       }
       volume.snapshots.forEach(
           (name, frozen) -> compare(VolumeView.named(rows, volume.name + "@" + name), frozen));
@@ -509,10 +503,9 @@ final class SnapshotModelTest {
     private Frozen freeze(Volume volume) {
       return new Frozen(
           volume.tree.copy(),
-          node.read(
-              rows ->
-                  SnapshotChecks.assertHolds(
-                      VolumeView.named(rows, volume.name), volume.tree, node.extents)));
+          node.read(rows ->
+              SnapshotChecks.assertHolds(
+                  VolumeView.named(rows, volume.name), volume.tree, node.extents)));
     }
 
     private boolean succeedsUnlessRollingBack(Volume volume, Command.Builder command) {
@@ -560,11 +553,10 @@ final class SnapshotModelTest {
 
     private void check(Consumer<Rows> assertion) {
       var _ =
-          node.read(
-              rows -> {
-                assertion.accept(rows);
-                return true;
-              });
+          node.read(rows -> {
+            assertion.accept(rows);
+            return true;
+          });
     }
 
     private void note(String situation, boolean hasOccurred) {

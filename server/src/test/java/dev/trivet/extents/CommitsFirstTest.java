@@ -33,23 +33,20 @@ final class CommitsFirstTest {
     }
     Semaphore done = new Semaphore(0);
     List<Thread> writers =
-        Stream.generate(
-                () ->
-                    start(
-                        () -> {
-                          disk.writeDirect(
-                              (_, _) -> done.acquireUninterruptibly(), ByteBuffer.allocate(1), 0);
-                          return true;
-                        }))
+        Stream.generate(() ->
+                start(() -> {
+                  disk.writeDirect(
+                      (_, _) -> done.acquireUninterruptibly(), ByteBuffer.allocate(1), 0);
+                  return true;
+                }))
             .limit(3)
             .toList();
 
     await()
-        .untilAsserted(
-            () -> {
-              assertThat(writers).allMatch(writer -> writer.getState() == Thread.State.WAITING);
-              assertThat(done.getQueueLength()).isEqualTo(hasCommits ? 1 : 3);
-            });
+        .untilAsserted(() -> {
+          assertThat(writers).allMatch(writer -> writer.getState() == Thread.State.WAITING);
+          assertThat(done.getQueueLength()).isEqualTo(hasCommits ? 1 : 3);
+        });
 
     done.release(3);
     await().until(() -> writers.stream().noneMatch(Thread::isAlive));
@@ -91,10 +88,9 @@ final class CommitsFirstTest {
       disk.priority.noteCommit();
 
       Thread scrub =
-          start(
-              () ->
-                  Stream.generate(() -> scrubber.verify(id, Long.MAX_VALUE))
-                      .anyMatch(OptionalLong::isEmpty));
+          start(() ->
+              Stream.generate(() -> scrubber.verify(id, Long.MAX_VALUE))
+                  .anyMatch(OptionalLong::isEmpty));
 
       try {
         await().until(() -> scrub.getState() == Thread.State.TIMED_WAITING);

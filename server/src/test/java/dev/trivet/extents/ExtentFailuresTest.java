@@ -27,23 +27,22 @@ final class ExtentFailuresTest {
   void anExtentIsWrittenWholeOrCanBeWrittenAgain() throws IOException {
     int runs =
         EachFailure.armedByTheRun(home)
-            .of(
-                (real, failing, failure) -> {
-                  Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
-                  boolean isDone = false;
-                  try (LocalExtents local = LocalExtents.open(failing)) {
-                    failure.arm();
-                    isDone = isStored(local, NEW);
-                    if (!isDone && !failure.isOver()) {
-                      Bytes.store(local, NEW, PAYLOAD);
-                      isDone = true;
-                    }
-                  } catch (IOException _) {
-                    // The node does not start.
-                  }
+            .of((real, failing, failure) -> {
+              Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
+              boolean isDone = false;
+              try (LocalExtents local = LocalExtents.open(failing)) {
+                failure.arm();
+                isDone = isStored(local, NEW);
+                if (!isDone && !failure.isOver()) {
+                  Bytes.store(local, NEW, PAYLOAD);
+                  isDone = true;
+                }
+              } catch (IOException _) {
+                // The node does not start.
+              }
 
-                  requireWhole(real, isDone);
-                });
+              requireWhole(real, isDone);
+            });
 
     assertThat(runs).isPositive();
   }
@@ -52,34 +51,33 @@ final class ExtentFailuresTest {
   void aDamagedExtentIsHealed() throws IOException {
     int runs =
         EachFailure.armedByTheRun(home)
-            .of(
-                (real, failing, failure) -> {
-                  Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
-                  Bytes.store(LocalExtents.open(real), NEW, PAYLOAD);
-                  Path file = real.resolve("01").resolve(NEW + ".extent");
-                  byte[] damaged = Files.readAllBytes(file);
-                  damaged[1_000] ^= 1;
-                  Files.write(file, damaged);
-                  boolean isDone = false;
-                  try (LocalExtents local = LocalExtents.open(failing)) {
-                    failure.arm();
-                    isDone = isHealed(local);
-                    // A disk that fails once only: the next look heals it.
-                    if (!isDone && !failure.isOver()) {
-                      assertThat(isHealed(local)).isTrue();
-                      isDone = true;
-                    }
-                  } catch (IOException _) {
-                    // The node does not start.
-                  }
+            .of((real, failing, failure) -> {
+              Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
+              Bytes.store(LocalExtents.open(real), NEW, PAYLOAD);
+              Path file = real.resolve("01").resolve(NEW + ".extent");
+              byte[] damaged = Files.readAllBytes(file);
+              damaged[1_000] ^= 1;
+              Files.write(file, damaged);
+              boolean isDone = false;
+              try (LocalExtents local = LocalExtents.open(failing)) {
+                failure.arm();
+                isDone = isHealed(local);
+                // A disk that fails once only: the next look heals it.
+                if (!isDone && !failure.isOver()) {
+                  assertThat(isHealed(local)).isTrue();
+                  isDone = true;
+                }
+              } catch (IOException _) {
+                // The node does not start.
+              }
 
-                  LocalExtents after = LocalExtents.open(real);
-                  assertThat(Bytes.read(after, OLD, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
-                  if (isDone) {
-                    assertThat(Bytes.read(after, NEW, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
-                    assertThat(after.damagedCount()).isZero();
-                  }
-                });
+              LocalExtents after = LocalExtents.open(real);
+              assertThat(Bytes.read(after, OLD, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
+              if (isDone) {
+                assertThat(Bytes.read(after, NEW, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
+                assertThat(after.damagedCount()).isZero();
+              }
+            });
 
     assertThat(runs).isPositive();
   }
@@ -88,22 +86,21 @@ final class ExtentFailuresTest {
   void whatWasNotDeletedCanBeDeletedAgain() throws IOException {
     int runs =
         EachFailure.armedByTheRun(home)
-            .of(
-                (real, failing, failure) -> {
-                  Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
-                  Bytes.store(LocalExtents.open(real), NEW, PAYLOAD);
-                  boolean isDone = false;
-                  try (LocalExtents local = LocalExtents.open(failing)) {
-                    failure.arm();
-                    isDone = isDeleted(local) || (!failure.isOver() && isDeleted(local));
-                  } catch (IOException _) {
-                    // The node does not start.
-                  }
+            .of((real, failing, failure) -> {
+              Bytes.store(LocalExtents.open(real), OLD, PAYLOAD);
+              Bytes.store(LocalExtents.open(real), NEW, PAYLOAD);
+              boolean isDone = false;
+              try (LocalExtents local = LocalExtents.open(failing)) {
+                failure.arm();
+                isDone = isDeleted(local) || (!failure.isOver() && isDeleted(local));
+              } catch (IOException _) {
+                // The node does not start.
+              }
 
-                  LocalExtents after = LocalExtents.open(real);
-                  assertThat(Bytes.read(after, OLD, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
-                  assertThat(isDone && after.isHere(NEW)).isFalse();
-                });
+              LocalExtents after = LocalExtents.open(real);
+              assertThat(Bytes.read(after, OLD, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
+              assertThat(isDone && after.isHere(NEW)).isFalse();
+            });
 
     assertThat(runs).isPositive();
   }

@@ -402,10 +402,9 @@ final class LocalExtentsTest {
 
     await()
         .atMost(Duration.ofSeconds(30))
-        .untilAsserted(
-            () ->
-                assertFails(
-                    ErrorCode.EXTENT_UNAVAILABLE, () -> local.readCached(ID, ExtentReader::size)));
+        .untilAsserted(() ->
+            assertFails(
+                ErrorCode.EXTENT_UNAVAILABLE, () -> local.readCached(ID, ExtentReader::size)));
     assertThat(local.isHere(ID)).isFalse();
     assertThat(local.damaged()).containsExactly(ID);
     assertThat(cached.isOpen()).isFalse();

@@ -203,14 +203,13 @@ final class PeerFramesTest {
             address,
             certificates == null ? null : TlsContexts.ofPeerChannel(certificates),
             hello())) {
-      assertThatThrownBy(
-              () ->
-                  pool.begin(
-                          ExtentFrames.BEGIN,
-                          ByteBuffer.wrap(BEGIN),
-                          Duration.ofSeconds(30),
-                          new PeerConnections.Cancellation())
-                      .close())
+      assertThatThrownBy(() ->
+              pool.begin(
+                      ExtentFrames.BEGIN,
+                      ByteBuffer.wrap(BEGIN),
+                      Duration.ofSeconds(30),
+                      new PeerConnections.Cancellation())
+                  .close())
           .isInstanceOfSatisfying(
               TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE));
     }

@@ -338,10 +338,9 @@ final class QuorumExtentsTest {
       await()
           .atMost(PATIENCE)
           .ignoreExceptions()
-          .untilAsserted(
-              () ->
-                  assertThat(read(nodes.node(0), id, 10, 100_000))
-                      .isEqualTo(Arrays.copyOfRange(payload, 10, 100_010)));
+          .untilAsserted(() ->
+              assertThat(read(nodes.node(0), id, 10, 100_000))
+                  .isEqualTo(Arrays.copyOfRange(payload, 10, 100_010)));
     } finally {
       servers.forEach(PeerServer::close);
       copies.forEach(LocalExtents::close);
@@ -448,16 +447,15 @@ final class QuorumExtentsTest {
     TrivetException own = ErrorCode.DATA_CORRUPT.exception();
     AtomicInteger calls = new AtomicInteger();
 
-    assertThatThrownBy(
-            () ->
-                node.extents.read(
-                    id,
-                    0,
-                    1000,
-                    _ -> {
-                      calls.incrementAndGet();
-                      throw own;
-                    }))
+    assertThatThrownBy(() ->
+            node.extents.read(
+                id,
+                0,
+                1000,
+                _ -> {
+                  calls.incrementAndGet();
+                  throw own;
+                }))
         .isSameAs(own);
 
     assertThat(calls).hasValue(1);

@@ -306,11 +306,10 @@ final class SpreadExtentsTest {
     nodes.stop(3);
 
     await()
-        .untilAsserted(
-            () -> {
-              nodes.node(1).placement.refresh();
-              assertThatThrownBy(() -> read(1, ID)).hasMessageContaining("the data is lost");
-            });
+        .untilAsserted(() -> {
+          nodes.node(1).placement.refresh();
+          assertThatThrownBy(() -> read(1, ID)).hasMessageContaining("the data is lost");
+        });
   }
 
   private static UpdateMember.Builder member(int i) {

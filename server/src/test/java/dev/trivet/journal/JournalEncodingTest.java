@@ -21,13 +21,13 @@ final class JournalEncodingTest {
       delimiter = '|',
       textBlock =
           """
-      e20d080a06080110021801 | journal { seal { volume_id: 1 epoch: 2 force: true } }
-      e20d021200 | journal { seal_all {} }
-      e20d0c1a0a0a02180312040a023a00 | journal { replay { position { applied: 3 } entries { operations { write {} } } } }
-      e20d082206080110021803 | journal { close { volume_id: 1 epoch: 2 applied: 3 } }
-      ba030a32080802100318042001 | mutate_volume { checkpoint { epoch: 2 after: 3 last: 4 open: true } }
-      ba03113a0f0a08070000000000000010051a0161 | mutate_volume { voters { ids: 7 log_index: 5 addresses: "a" } }
-      """)
+          e20d080a06080110021801 | journal { seal { volume_id: 1 epoch: 2 force: true } }
+          e20d021200 | journal { seal_all {} }
+          e20d0c1a0a0a02180312040a023a00 | journal { replay { position { applied: 3 } entries { operations { write {} } } } }
+          e20d082206080110021803 | journal { close { volume_id: 1 epoch: 2 applied: 3 } }
+          ba030a32080802100318042001 | mutate_volume { checkpoint { epoch: 2 after: 3 last: 4 open: true } }
+          ba03113a0f0a08070000000000000010051a0161 | mutate_volume { voters { ids: 7 log_index: 5 addresses: "a" } }
+          """)
   void aCommandKeepsItsBytes(String golden, String text) throws IOException {
     assertBytes(golden, text, Command.class);
   }

@@ -159,9 +159,8 @@ final class JournalMachine {
   String content(Function<Rows, VolumeView> volume) {
     List<Slice> slices =
         read(
-            volume.andThen(
-                view ->
-                    VolumeQueries.slices(view.rows(), view.id(), FILE, 0, Long.MAX_VALUE, 1_000)));
+            volume.andThen(view ->
+                VolumeQueries.slices(view.rows(), view.id(), FILE, 0, Long.MAX_VALUE, 1_000)));
     return ByteString.copyFrom(slices.stream().map(Slice::getInline).toList()).toStringUtf8();
   }
 

@@ -155,12 +155,11 @@ final class CoordinatorTest {
     lose("c");
 
     assertThat(machine.layout().partitions())
-        .allMatch(
-            partition ->
-                partition.holders().stream()
-                    .sorted()
-                    .collect(Collectors.joining())
-                    .matches("[ab]c[de]"));
+        .allMatch(partition ->
+            partition.holders().stream()
+                .sorted()
+                .collect(Collectors.joining())
+                .matches("[ab]c[de]"));
     assertThat(voters).containsExactly("a", "c", "d");
     assertThat(status().getBlockedReason()).contains("the copies of c");
   }
@@ -265,10 +264,9 @@ final class CoordinatorTest {
     SetZone.Builder east = SetZone.newBuilder().setZone("east");
 
     MoveAdmission.requireRoomForZone(east.setName("d").build(), machine.layout(), views(), SIZES);
-    assertThatThrownBy(
-            () ->
-                MoveAdmission.requireRoomForZone(
-                    east.setName("b").build(), machine.layout(), views(), SIZES))
+    assertThatThrownBy(() ->
+            MoveAdmission.requireRoomForZone(
+                east.setName("b").build(), machine.layout(), views(), SIZES))
         .hasMessageContaining("no room for three copies");
   }
 
@@ -310,11 +308,8 @@ final class CoordinatorTest {
       }
       List<Command> finished =
           machine.layout().partitions().stream()
-              .filter(
-                  each ->
-                      each.isMoving()
-                          && each.isFenced()
-                          && !moveErrors.containsKey(each.incoming()))
+              .filter(each ->
+                  each.isMoving() && each.isFenced() && !moveErrors.containsKey(each.incoming()))
               .map(each -> each.finishMove(idOf(each.incoming())))
               .toList();
       assertThat(machine.applyAll(finished)).allMatch(String::isEmpty);
@@ -334,21 +329,20 @@ final class CoordinatorTest {
 
   private List<MemberView> views() {
     List<MemberView> views = new ArrayList<>();
-    disks.forEach(
-        (name, bytes) ->
-            views.add(
-                new MemberView(
-                    name,
-                    idOf(name),
-                    voters.contains(name),
-                    down.contains(name)
-                        ? null
-                        : new MemberView.Report(
-                            bytes,
-                            full.contains(name) ? bytes / 20 : bytes - heldBytes(name),
-                            oldestUploadEpoch,
-                            0,
-                            moveErrors.getOrDefault(name, "")))));
+    disks.forEach((name, bytes) ->
+        views.add(
+            new MemberView(
+                name,
+                idOf(name),
+                voters.contains(name),
+                down.contains(name)
+                    ? null
+                    : new MemberView.Report(
+                        bytes,
+                        full.contains(name) ? bytes / 20 : bytes - heldBytes(name),
+                        oldestUploadEpoch,
+                        0,
+                        moveErrors.getOrDefault(name, "")))));
     return views;
   }
 

@@ -124,16 +124,16 @@ final class LayoutCommandsTest {
       delimiter = '|',
       textBlock =
           """
-      b20e0712050a030a0161 | create { members { name: "a" } }
-      b20e0a1a081001180220012801 | update_member { member_id: 1 capacity_bytes: 2 is_draining: true is_away: true }
-      b20e03220161 | drop_member: "a"
-      b20e082a060a0161120162 | set_zone { name: "a" zone: "b" }
-      b20e0c320a0a0808011201611a0162 | begin_moves { moves { partition: 1 outgoing: "a" incoming: "b" } }
-      b20e023a00 | cancel_moves {}
-      b20e024002 | fence_epoch: 2
-      b20e084a06080110021803 | finish_move { partition: 1 epoch: 2 member_id: 3 }
-      b20e025001 | settle: true
-      """)
+          b20e0712050a030a0161 | create { members { name: "a" } }
+          b20e0a1a081001180220012801 | update_member { member_id: 1 capacity_bytes: 2 is_draining: true is_away: true }
+          b20e03220161 | drop_member: "a"
+          b20e082a060a0161120162 | set_zone { name: "a" zone: "b" }
+          b20e0c320a0a0808011201611a0162 | begin_moves { moves { partition: 1 outgoing: "a" incoming: "b" } }
+          b20e023a00 | cancel_moves {}
+          b20e024002 | fence_epoch: 2
+          b20e084a06080110021803 | finish_move { partition: 1 epoch: 2 member_id: 3 }
+          b20e025001 | settle: true
+          """)
   void aCommandKeepsItsBytes(String golden, String text) {
     assertThat(HexFormat.of().formatHex(command(text).toByteArray())).isEqualTo(golden);
   }

@@ -88,13 +88,12 @@ final class LayoutMachine {
   static Command create() {
     CreateLayout.Builder create = CreateLayout.newBuilder();
     List.of("a", "b", "c")
-        .forEach(
-            name ->
-                create
-                    .addMembersBuilder()
-                    .setName(name)
-                    .setMemberId(idOf(name))
-                    .setCapacityBytes(DISK));
+        .forEach(name ->
+            create
+                .addMembersBuilder()
+                .setName(name)
+                .setMemberId(idOf(name))
+                .setCapacityBytes(DISK));
     return command(LayoutCommand.newBuilder().setCreate(create).build());
   }
 

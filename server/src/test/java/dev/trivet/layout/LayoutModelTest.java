@@ -19,11 +19,10 @@ final class LayoutModelTest {
   @Test
   void everyExtentIsAlwaysOnTwoDisksAndAtRestOnExactlyItsHolders() {
     Seeds.take(SEEDS)
-        .forEach(
-            seed ->
-                assertThatCode(new ModelCluster(seed, Bug.NONE)::run)
-                    .as("seed %d", seed)
-                    .doesNotThrowAnyException());
+        .forEach(seed ->
+            assertThatCode(new ModelCluster(seed, Bug.NONE)::run)
+                .as("seed %d", seed)
+                .doesNotThrowAnyException());
   }
 
   @ParameterizedTest

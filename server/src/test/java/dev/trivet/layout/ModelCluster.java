@@ -260,20 +260,19 @@ final class ModelCluster {
   /** Members claim to have no old uploads, so that fences come at the worst time. */
   private List<MemberView> views() {
     return nodes.stream()
-        .map(
-            node ->
-                new MemberView(
-                    node.name,
-                    node.id,
-                    node.isVoter,
-                    node.isUp
-                        ? new MemberView.Report(
-                            node.capacity,
-                            node.isFull ? 0 : node.capacity,
-                            Long.MAX_VALUE,
-                            node.applied,
-                            node.isFull ? "NO_SPACE" : "")
-                        : null))
+        .map(node ->
+            new MemberView(
+                node.name,
+                node.id,
+                node.isVoter,
+                node.isUp
+                    ? new MemberView.Report(
+                        node.capacity,
+                        node.isFull ? 0 : node.capacity,
+                        Long.MAX_VALUE,
+                        node.applied,
+                        node.isFull ? "NO_SPACE" : "")
+                    : null))
         .toList();
   }
 
@@ -348,11 +347,10 @@ final class ModelCluster {
       checkTwoCopies();
       nodes.stream()
           .filter(node -> node.isUp)
-          .forEach(
-              node -> {
-                sweep(node);
-                fill(node, true);
-              });
+          .forEach(node -> {
+            sweep(node);
+            fill(node, true);
+          });
       if (idle == 4
           && Planner.plan(machine.layout()).irreplaceable().stream()
               .anyMatch(LayoutMember::getIsAway)) {
@@ -369,10 +367,8 @@ final class ModelCluster {
     for (ExtentId id : now().referenced) {
       long held =
           copies(id)
-              .filter(
-                  node ->
-                      layout == null
-                          || layout.partition(id.partition()).holders().contains(node.name))
+              .filter(node ->
+                  layout == null || layout.partition(id.partition()).holders().contains(node.name))
               .count();
       if (held < 2) {
         throw new AssertionError("extent " + id + " is on fewer than two of its holders' disks");
@@ -385,11 +381,9 @@ final class ModelCluster {
     Domains domains = new Domains(layout);
     assertThat(Planner.plan(layout).moves()).isEmpty();
     assertThat(layout.partitions())
-        .allMatch(
-            each ->
-                !each.isMoving()
-                    && each.holders().stream().map(domains::of).distinct().count()
-                        == Layout.COPIES);
+        .allMatch(each ->
+            !each.isMoving()
+                && each.holders().stream().map(domains::of).distinct().count() == Layout.COPIES);
     assertThat(voters())
         .hasSize(3)
         .allMatch(node -> node.isUp)

@@ -150,10 +150,8 @@ final class LeaseRacesTest {
       List<Deadlines.Overdue> overdue = leader.deadlines.takeOverdue(leader.clock.millis(), 2);
       if (!overdue.isEmpty()) {
         ExpireLeases.Builder expire = ExpireLeases.newBuilder().setTerm(leader.term);
-        overdue.forEach(
-            each ->
-                expire.addLeases(
-                    OverdueLease.newBuilder().setId(each.id()).setGrant(each.grant())));
+        overdue.forEach(each ->
+            expire.addLeases(OverdueLease.newBuilder().setId(each.id()).setGrant(each.grant())));
         // A deposed leader's proposal is passed on to its successor.
         log.add(
             new Proposal(

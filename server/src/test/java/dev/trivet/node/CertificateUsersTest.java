@@ -131,12 +131,11 @@ final class CertificateUsersTest {
       // The watch may begin after a put: the puts go on until it tells of one.
       Thread writer =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    while (!Thread.currentThread().isInterrupted()) {
-                      putWatched();
-                    }
-                  });
+              .start(() -> {
+                while (!Thread.currentThread().isInterrupted()) {
+                  putWatched();
+                }
+              });
       assertThat(events.readLine()).isEqualTo("PUT");
       writer.interrupt();
     } finally {

@@ -67,10 +67,9 @@ final class ClusterRecoveryTest {
     assertThat(report.getWarningsList()).singleElement().asString().contains("store is damaged");
     assertThat(report.getMissingExtents()).isZero();
     assertServes();
-    assertThatThrownBy(
-            () ->
-                VolumesGrpc.newBlockingStub(cluster().channel("n1"))
-                    .renewSession(RenewSessionRequest.newBuilder().setSessionId(session).build()))
+    assertThatThrownBy(() ->
+            VolumesGrpc.newBlockingStub(cluster().channel("n1"))
+                .renewSession(RenewSessionRequest.newBuilder().setSessionId(session).build()))
         .hasMessageContaining("fenced");
     ByteString key = ByteString.copyFromUtf8("last-key");
     assertThat(keys().range(RangeRequest.newBuilder().setKey(key).build()).getCount()).isOne();

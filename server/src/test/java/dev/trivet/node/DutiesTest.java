@@ -151,13 +151,11 @@ final class DutiesTest {
 
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () -> {
-                skippedNanos.addAndGet(TimeUnit.SECONDS.toNanos(10));
-                assertThat(findings(status(cluster)))
-                    .containsExactly(
-                        "Background work on n2 is overdue: session-expiry has stalled");
-              });
+          .untilAsserted(() -> {
+            skippedNanos.addAndGet(TimeUnit.SECONDS.toNanos(10));
+            assertThat(findings(status(cluster)))
+                .containsExactly("Background work on n2 is overdue: session-expiry has stalled");
+          });
       Scrape stalled = Scrape.of(cluster.addresses("n2").client());
       assertThat(stalled.sum("trivet_duty_overdue", "duty=session-expiry")).isEqualTo(1);
       await().atMost(PATIENCE).until(() -> findingMetric(cluster) == 1);

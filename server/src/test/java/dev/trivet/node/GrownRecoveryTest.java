@@ -43,13 +43,11 @@ final class GrownRecoveryTest {
       BLOBS.forEach(samples::putBlob);
       cluster.start("n4");
       patiently()
-          .until(
-              () ->
-                  admin
-                          .addStorageMember(
-                              AddStorageMemberRequest.newBuilder().setName("n4").build())
-                          .getMembersCount()
-                      == 4);
+          .until(() ->
+              admin
+                      .addStorageMember(AddStorageMemberRequest.newBuilder().setName("n4").build())
+                      .getMembersCount()
+                  == 4);
       patiently()
           .until(
               () -> admin.status(ClusterStatusRequest.getDefaultInstance()).getLayout(),
@@ -102,12 +100,9 @@ final class GrownRecoveryTest {
 
   private static void add(AdminGrpc.AdminBlockingStub admin, String name) {
     patiently()
-        .until(
-            () ->
-                admin
-                        .addMember(AddMemberRequest.newBuilder().setName(name).build())
-                        .getMembersCount()
-                    > 1);
+        .until(() ->
+            admin.addMember(AddMemberRequest.newBuilder().setName(name).build()).getMembersCount()
+                > 1);
   }
 
   private long extentFiles() throws IOException {

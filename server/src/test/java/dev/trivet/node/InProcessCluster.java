@@ -135,13 +135,12 @@ public final class InProcessCluster implements AutoCloseable {
     assertThat(
             nodes.put(
                 name,
-                starts.submit(
-                    () ->
-                        Node.start(
-                            options,
-                            rootPassword,
-                            error -> fatalErrors.putIfAbsent(name, error),
-                            onFatal -> runners.create(name, onFatal)))))
+                starts.submit(() ->
+                    Node.start(
+                        options,
+                        rootPassword,
+                        error -> fatalErrors.putIfAbsent(name, error),
+                        onFatal -> runners.create(name, onFatal)))))
         .isNull();
   }
 

@@ -163,12 +163,11 @@ final class MembershipCopiesTest {
     AtomicBoolean isDone = new AtomicBoolean();
     try (ExecutorService writer = Executors.newSingleThreadExecutor()) {
       Future<?> writes =
-          writer.submit(
-              () -> {
-                for (int i = BLOBS; !isDone.get(); i++) {
-                  put("n1", i);
-                }
-              });
+          writer.submit(() -> {
+            for (int i = BLOBS; !isDone.get(); i++) {
+              put("n1", i);
+            }
+          });
       try {
         var _ = member("n1", "n2", "VOTER");
       } finally {
@@ -185,15 +184,13 @@ final class MembershipCopiesTest {
     CreateBucketRequest create = CreateBucketRequest.newBuilder().setBucket(BUCKET).build();
     BlobsGrpc.BlobsBlockingStub blobs = BlobsGrpc.newBlockingStub(cluster().channel("n1"));
     patiently()
-        .until(
-            () -> {
-              if (blobs.listBuckets(ListBucketsRequest.getDefaultInstance()).getBucketsCount()
-                  > 0) {
-                return true;
-              }
-              var _ = blobs.createBucket(create);
-              return false;
-            });
+        .until(() -> {
+          if (blobs.listBuckets(ListBucketsRequest.getDefaultInstance()).getBucketsCount() > 0) {
+            return true;
+          }
+          var _ = blobs.createBucket(create);
+          return false;
+        });
     // Ratis ignores the vote of a node whose log is still empty, so none may be stopped earlier.
     ListBucketsRequest list = ListBucketsRequest.getDefaultInstance();
     for (int i = 2; i <= founderCount; i++) {
@@ -247,15 +244,14 @@ final class MembershipCopiesTest {
           GetBlobRequest.newBuilder().setBucket(BUCKET).setKey("b" + i).build();
       ByteString expected = content(i);
       patiently()
-          .until(
-              () -> {
-                ByteString.Output read = ByteString.newOutput();
-                var parts = BlobsGrpc.newBlockingStub(cluster().channel(at)).getBlob(request);
-                while (parts.hasNext()) {
-                  parts.next().getData().writeTo(read);
-                }
-                return read.toByteString().equals(expected);
-              });
+          .until(() -> {
+            ByteString.Output read = ByteString.newOutput();
+            var parts = BlobsGrpc.newBlockingStub(cluster().channel(at)).getBlob(request);
+            while (parts.hasNext()) {
+              parts.next().getData().writeTo(read);
+            }
+            return read.toByteString().equals(expected);
+          });
     }
   }
 
@@ -277,10 +273,9 @@ final class MembershipCopiesTest {
 
   private void removeEventually(String at, String name) throws Exception {
     patiently()
-        .until(
-            () ->
-                members(at).stream().noneMatch(each -> each.getName().equals(name))
-                    || remove(at, name, /* force= */ false).getWarningsList().isEmpty());
+        .until(() ->
+            members(at).stream().noneMatch(each -> each.getName().equals(name))
+                || remove(at, name, /* force= */ false).getWarningsList().isEmpty());
     cluster().stop(name);
   }
 
@@ -313,15 +308,12 @@ final class MembershipCopiesTest {
   /** Other errors are retried, since an election may be in progress. Success fails at once. */
   private static void assertRejected(ErrorCode code, String reason, ThrowingCallable change) {
     patiently()
-        .until(
-            () -> {
-              StatusRuntimeException error =
-                  catchThrowableOfType(StatusRuntimeException.class, change);
-              assertThat(error).as("the rejection").isNotNull();
-              return code.name()
-                      .equals(requireNonNull(error.getTrailers()).get(Statuses.ERROR_NAME))
-                  && String.valueOf(error.getMessage()).contains(reason);
-            });
+        .until(() -> {
+          StatusRuntimeException error = catchThrowableOfType(StatusRuntimeException.class, change);
+          assertThat(error).as("the rejection").isNotNull();
+          return code.name().equals(requireNonNull(error.getTrailers()).get(Statuses.ERROR_NAME))
+              && String.valueOf(error.getMessage()).contains(reason);
+        });
   }
 
   private static ConditionFactory patiently() {

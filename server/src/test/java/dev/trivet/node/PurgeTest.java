@@ -115,17 +115,15 @@ final class PurgeTest {
     for (int size : SIZES) {
       await()
           .ignoreExceptions()
-          .until(
-              () -> {
-                var call = BlobsGrpc.newBlockingV2Stub(cluster.channel("n1")).putBlob();
-                PutBlobHeader.Builder header =
-                    PutBlobHeader.newBuilder().setBucket(StoredSamples.BUCKET).setKey(name + size);
-                var _ = call.write(PutBlobRequest.newBuilder().setHeader(header).build());
-                var _ =
-                    call.write(PutBlobRequest.newBuilder().setData(content(name, size)).build());
-                call.halfClose();
-                return call.read() != null;
-              });
+          .until(() -> {
+            var call = BlobsGrpc.newBlockingV2Stub(cluster.channel("n1")).putBlob();
+            PutBlobHeader.Builder header =
+                PutBlobHeader.newBuilder().setBucket(StoredSamples.BUCKET).setKey(name + size);
+            var _ = call.write(PutBlobRequest.newBuilder().setHeader(header).build());
+            var _ = call.write(PutBlobRequest.newBuilder().setData(content(name, size)).build());
+            call.halfClose();
+            return call.read() != null;
+          });
     }
   }
 

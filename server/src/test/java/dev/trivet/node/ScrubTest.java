@@ -96,11 +96,10 @@ final class ScrubTest {
       cluster.start("n3");
       var admin = AdminGrpc.newBlockingStub(cluster.channel("n3"));
       patiently()
-          .until(
-              () ->
-                  new StoredSamples(cluster.channel("n3")).hasBlob("short")
-                      && admin.status(ClusterStatusRequest.getDefaultInstance()).getMissingExtents()
-                          == 1);
+          .until(() ->
+              new StoredSamples(cluster.channel("n3")).hasBlob("short")
+                  && admin.status(ClusterStatusRequest.getDefaultInstance()).getMissingExtents()
+                      == 1);
 
       ScrubStatus status = run(ScrubGrpc.newBlockingStub(cluster.channel("n3")));
 

@@ -93,10 +93,9 @@ final class SecretTest {
   private static void assertIsRefused(ClusterSecret wrong, String address) {
     var channel = PeerChannels.open(PeerTrust.of(wrong), address);
     try {
-      assertThatThrownBy(
-              () ->
-                  FoundingGrpc.newBlockingStub(channel)
-                      .introduce(IntroduceRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              FoundingGrpc.newBlockingStub(channel)
+                  .introduce(IntroduceRequest.getDefaultInstance()))
           .hasMessageContaining("does not know this cluster's secret");
     } finally {
       channel.shutdownNow();

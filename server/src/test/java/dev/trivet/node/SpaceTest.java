@@ -55,10 +55,9 @@ final class SpaceTest {
       client.fill();
 
       assertNoSpace(() -> client.keys.txn(TxnRequest.newBuilder().addFailure(putOp("x")).build()));
-      assertNoSpace(
-          () ->
-              LeaseGrpc.newBlockingStub(client.channel)
-                  .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
+      assertNoSpace(() ->
+          LeaseGrpc.newBlockingStub(client.channel)
+              .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
       assertThat(client.read("first")).isEqualTo(1);
       assertThat(client.alarms().alarm(AlarmRequest.getDefaultInstance()).getAlarmsCount())
           .isEqualTo(1);
@@ -107,13 +106,12 @@ final class SpaceTest {
     try (Node _ = Node.start(options, SpaceTest::fatal)) {
       await()
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                try (Stream<Path> files = Files.walk(options.data())) {
-                  return files.anyMatch(
-                      file -> String.valueOf(file.getFileName()).startsWith("checkpoint."));
-                }
-              });
+          .until(() -> {
+            try (Stream<Path> files = Files.walk(options.data())) {
+              return files.anyMatch(
+                  file -> String.valueOf(file.getFileName()).startsWith("checkpoint."));
+            }
+          });
     }
   }
 
@@ -157,21 +155,20 @@ final class SpaceTest {
           .atMost(PATIENCE)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(20))
-          .until(
-              () -> {
-                byte[] value = new byte[VALUE_BYTES];
-                random.nextBytes(value);
-                try {
-                  var _ =
-                      keys.put(
-                          SpaceTest.put(
-                              "fill/" + written[0]++, UnsafeByteOperations.unsafeWrap(value)));
-                  return false;
-                } catch (StatusRuntimeException refusal) {
-                  assertThat(refusal).hasMessageContaining(NO_SPACE);
-                  return true;
-                }
-              });
+          .until(() -> {
+            byte[] value = new byte[VALUE_BYTES];
+            random.nextBytes(value);
+            try {
+              var _ =
+                  keys.put(
+                      SpaceTest.put(
+                          "fill/" + written[0]++, UnsafeByteOperations.unsafeWrap(value)));
+              return false;
+            } catch (StatusRuntimeException refusal) {
+              assertThat(refusal).hasMessageContaining(NO_SPACE);
+              return true;
+            }
+          });
     }
 
     long read(String key) {

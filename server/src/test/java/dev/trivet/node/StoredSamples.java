@@ -56,30 +56,25 @@ final class StoredSamples {
   void createBucket() {
     var blobs = BlobsGrpc.newBlockingStub(channel);
     patiently()
-        .until(
-            () -> {
-              if (blobs.listBuckets(ListBucketsRequest.getDefaultInstance()).getBucketsCount()
-                  > 0) {
-                return true;
-              }
-              var _ =
-                  blobs.createBucket(CreateBucketRequest.newBuilder().setBucket(BUCKET).build());
-              return false;
-            });
+        .until(() -> {
+          if (blobs.listBuckets(ListBucketsRequest.getDefaultInstance()).getBucketsCount() > 0) {
+            return true;
+          }
+          var _ = blobs.createBucket(CreateBucketRequest.newBuilder().setBucket(BUCKET).build());
+          return false;
+        });
   }
 
   void putBlob(String key) {
     patiently()
-        .until(
-            () -> {
-              var call = BlobsGrpc.newBlockingV2Stub(channel).putBlob();
-              PutBlobHeader header =
-                  PutBlobHeader.newBuilder().setBucket(BUCKET).setKey(key).build();
-              var _ = call.write(PutBlobRequest.newBuilder().setHeader(header).build());
-              var _ = call.write(PutBlobRequest.newBuilder().setData(content(key)).build());
-              call.halfClose();
-              return call.read() != null;
-            });
+        .until(() -> {
+          var call = BlobsGrpc.newBlockingV2Stub(channel).putBlob();
+          PutBlobHeader header = PutBlobHeader.newBuilder().setBucket(BUCKET).setKey(key).build();
+          var _ = call.write(PutBlobRequest.newBuilder().setHeader(header).build());
+          var _ = call.write(PutBlobRequest.newBuilder().setData(content(key)).build());
+          call.halfClose();
+          return call.read() != null;
+        });
   }
 
   /** Stores a blob, and returns its version. */

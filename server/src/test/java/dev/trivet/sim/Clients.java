@@ -119,14 +119,13 @@ final class Clients {
   /** What is thrown here would be lost in a future. */
   <T> void handle(CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> then) {
     var _ =
-        future.whenComplete(
-            (value, failure) -> {
-              try {
-                then.accept(value, failure);
-              } catch (RuntimeException e) {
-                world.broken(Promise.ANSWER_IS_TRUE, "an answer could not be taken: " + e);
-              }
-            });
+        future.whenComplete((value, failure) -> {
+          try {
+            then.accept(value, failure);
+          } catch (RuntimeException e) {
+            world.broken(Promise.ANSWER_IS_TRUE, "an answer could not be taken: " + e);
+          }
+        });
   }
 
   static String key(Action action) {
@@ -239,12 +238,11 @@ final class Clients {
         world.has(Bug.READ_WITHOUT_BARRIER)
             ? CompletableFuture.completedFuture(0L)
             : life.replica().readBarrier();
-    return barrier.thenApply(
-        _ -> {
-          try (ReadView view = life.store().view()) {
-            return KeyQueries.range(view, request, 1 << 20);
-          }
-        });
+    return barrier.thenApply(_ -> {
+      try (ReadView view = life.store().view()) {
+        return KeyQueries.range(view, request, 1 << 20);
+      }
+    });
   }
 
   // Leases and locks.

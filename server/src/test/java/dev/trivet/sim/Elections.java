@@ -104,18 +104,17 @@ final class Elections {
     votes = 1;
     long asked = term;
     life.note(() -> "campaigns for term " + asked);
-    log.persist(
-        () -> {
-          if (term != asked || role != Role.CANDIDATE) {
-            return;
-          }
-          LogPosition lastEntry = log.lastPosition();
-          for (int peer = 0; peer < World.NODES; peer++) {
-            if (peer != self) {
-              life.send(peer, other -> of(other).onVoteRequest(asked, self, lastEntry));
-            }
-          }
-        });
+    log.persist(() -> {
+      if (term != asked || role != Role.CANDIDATE) {
+        return;
+      }
+      LogPosition lastEntry = log.lastPosition();
+      for (int peer = 0; peer < World.NODES; peer++) {
+        if (peer != self) {
+          life.send(peer, other -> of(other).onVoteRequest(asked, self, lastEntry));
+        }
+      }
+    });
   }
 
   private static Elections of(Life other) {
@@ -137,13 +136,12 @@ final class Elections {
     }
     votedFor = candidate;
     hear();
-    log.persist(
-        () -> {
-          if (term == asked) {
-            life.note(() -> "votes for node " + candidate + " in term " + asked);
-            life.send(candidate, other -> of(other).onVote(asked, true));
-          }
-        });
+    log.persist(() -> {
+      if (term == asked) {
+        life.note(() -> "votes for node " + candidate + " in term " + asked);
+        life.send(candidate, other -> of(other).onVote(asked, true));
+      }
+    });
   }
 
   private void onVote(long voted, boolean isGranted) {

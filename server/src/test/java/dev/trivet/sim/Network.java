@@ -103,20 +103,18 @@ final class Network {
           var _ =
               there
                   .apply(life)
-                  .whenComplete(
-                      (value, failure) ->
-                          send(
-                              to,
-                              self,
-                              () ->
-                                  from.run(
-                                      () -> {
-                                        if (failure == null) {
-                                          result.complete(value);
-                                        } else {
-                                          result.completeExceptionally(failure);
-                                        }
-                                      })));
+                  .whenComplete((value, failure) ->
+                      send(
+                          to,
+                          self,
+                          () ->
+                              from.run(() -> {
+                                if (failure == null) {
+                                  result.complete(value);
+                                } else {
+                                  result.completeExceptionally(failure);
+                                }
+                              })));
         });
     from.after(
         timeoutMillis * World.NANOS_PER_MILLI,
@@ -135,18 +133,17 @@ final class Network {
           var _ =
               there
                   .apply(life)
-                  .whenComplete(
-                      (value, failure) ->
-                          send(
-                              to,
-                              CLIENTS,
-                              () -> {
-                                if (failure == null) {
-                                  result.complete(value);
-                                } else {
-                                  result.completeExceptionally(failure);
-                                }
-                              }));
+                  .whenComplete((value, failure) ->
+                      send(
+                          to,
+                          CLIENTS,
+                          () -> {
+                            if (failure == null) {
+                              result.complete(value);
+                            } else {
+                              result.completeExceptionally(failure);
+                            }
+                          }));
         });
     world.after(
         timeoutMillis * World.NANOS_PER_MILLI,

@@ -27,11 +27,10 @@ final class SimulationTest {
     AtomicLong next = new AtomicLong(FIRST);
     List<Thread> threads =
         java.util.stream.IntStream.range(0, Runtime.getRuntime().availableProcessors())
-            .mapToObj(
-                number ->
-                    Thread.ofVirtual()
-                        .name("simulation-" + number)
-                        .start(() -> runSeeds(next, failures)))
+            .mapToObj(number ->
+                Thread.ofVirtual()
+                    .name("simulation-" + number)
+                    .start(() -> runSeeds(next, failures)))
             .toList();
     threads.forEach(SimulationTest::join);
 

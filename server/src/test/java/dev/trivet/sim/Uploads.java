@@ -76,11 +76,10 @@ final class Uploads {
       began = Math.max(Counter.LOG_TIME.in(view), life.node().wallMillis());
     }
     return enough
-        .thenCompose(
-            _ ->
-                isPacked
-                    ? putAndPack(life, extent, began)
-                    : life.replica().propose(Commands.manifest(key, extent, began)))
+        .thenCompose(_ ->
+            isPacked
+                ? putAndPack(life, extent, began)
+                : life.replica().propose(Commands.manifest(key, extent, began)))
         .thenApply(Committed::outcome);
   }
 
@@ -90,10 +89,9 @@ final class Uploads {
     return life.replica()
         .propose(FeatureLevel.raiseTo(FeatureLevel.LARGE_DATA))
         .thenCompose(_ -> life.replica().propose(Commands.smallBlob(content)))
-        .thenCompose(
-            put ->
-                life.replica()
-                    .propose(Commands.pack(put.outcome().getManifest(), content, pack, began)));
+        .thenCompose(put ->
+            life.replica()
+                .propose(Commands.pack(put.outcome().getManifest(), content, pack, began)));
   }
 
   private CompletableFuture<Void> storeAt(Life life, ExtentId extent) {

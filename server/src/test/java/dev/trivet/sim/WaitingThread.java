@@ -38,14 +38,13 @@ final class WaitingThread {
     whenDone = then;
     var _ =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    work.run();
-                  } finally {
-                    put(toSimulation, true);
-                  }
-                });
+            .start(() -> {
+              try {
+                work.run();
+              } finally {
+                put(toSimulation, true);
+              }
+            });
     standStill();
   }
 

@@ -24,11 +24,10 @@ final class World {
   record Broken(Promise promise, String what, long atNanos) {}
 
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.atNanos() == b.atNanos()
-                  ? Long.compare(a.order(), b.order())
-                  : Long.compare(a.atNanos(), b.atNanos()));
+      new PriorityQueue<>((a, b) ->
+          a.atNanos() == b.atNanos()
+              ? Long.compare(a.order(), b.order())
+              : Long.compare(a.atNanos(), b.atNanos()));
   private final long seed;
   private final Bug bug;
   private final boolean isTold;

@@ -177,11 +177,10 @@ final class AccessUpgradeTest {
   }
 
   private String keyObstacle() {
-    return machine.read(
-        rows ->
-            Objects.toString(
-                AccessKeyTable.obstacle(rows, AccessKeyTable.all(rows).getFirst(), machine.millis),
-                ""));
+    return machine.read(rows ->
+        Objects.toString(
+            AccessKeyTable.obstacle(rows, AccessKeyTable.all(rows).getFirst(), machine.millis),
+            ""));
   }
 
   private String errorAs(String user, Command.Builder command) {

@@ -149,10 +149,8 @@ final class AuthModel {
     List<Permission> given =
         users.getOrDefault(user, Set.of()).stream()
             .flatMap(role -> roles.getOrDefault(role, List.of()).stream())
-            .filter(
-                each ->
-                    each.getPermType() == touch.type
-                        || each.getPermType() == Permission.Type.READWRITE)
+            .filter(each ->
+                each.getPermType() == touch.type || each.getPermType() == Permission.Type.READWRITE)
             .toList();
     ByteString end = endOf(touch.key, touch.end);
     List<ByteString> points = new ArrayList<>(List.of(touch.key));
@@ -183,10 +181,9 @@ final class AuthModel {
         .forEach(points::add);
     return points.stream().allMatch(point -> given.stream().anyMatch(each -> holds(each, point)))
         && given.stream()
-            .anyMatch(
-                each ->
-                    ORDER.compare(each.getKey(), low) < 0
-                        && !isBelow(endOf(each.getKey(), each.getRangeEnd()), low));
+            .anyMatch(each ->
+                ORDER.compare(each.getKey(), low) < 0
+                    && !isBelow(endOf(each.getKey(), each.getRangeEnd()), low));
   }
 
   private static boolean isBelow(@Nullable ByteString key, @Nullable ByteString end) {

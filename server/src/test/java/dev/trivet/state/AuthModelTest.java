@@ -131,9 +131,8 @@ final class AuthModelTest {
       assertThat(Counter.AUTH_REVISION.in(view)).as(at).isEqualTo(trio.model.revision);
       assertThat(trio.guarded.access().isEnabled()).as(at).isEqualTo(trio.model.isEnabled);
       assertThat(Set.copyOf(AuthQueries.users(view))).as(at).isEqualTo(trio.model.users.keySet());
-      trio.model.users.forEach(
-          (user, roles) ->
-              assertThat(AuthQueries.rolesOf(view, user)).as(at).isEqualTo(List.copyOf(roles)));
+      trio.model.users.forEach((user, roles) ->
+          assertThat(AuthQueries.rolesOf(view, user)).as(at).isEqualTo(List.copyOf(roles)));
       assertTokensFit(view, trio.model, at);
     }
   }

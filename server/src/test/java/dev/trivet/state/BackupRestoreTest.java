@@ -336,13 +336,12 @@ final class BackupRestoreTest {
     for (ListedVersion listed : versions(machine, bucket)) {
       String id = Manifests.versionId(listed.getManifest());
       content.add(
-          machine.read(
-              rows ->
-                  describe(
-                      rows,
-                      bucket,
-                      requireNonNull(Versions.find(rows, bucket, listed.getKey(), id)),
-                      mask)));
+          machine.read(rows ->
+              describe(
+                  rows,
+                  bucket,
+                  requireNonNull(Versions.find(rows, bucket, listed.getKey(), id)),
+                  mask)));
       content.add(listed.getKey() + " " + listed.getIsLatest());
     }
     return content;
@@ -378,11 +377,10 @@ final class BackupRestoreTest {
   private static void assertConsistent(ObjectMachine machine) {
     List<String> problems = new ArrayList<>();
     var _ =
-        machine.read(
-            rows -> {
-              StoredData.check(rows, problems::add);
-              return true;
-            });
+        machine.read(rows -> {
+          StoredData.check(rows, problems::add);
+          return true;
+        });
     assertThat(problems).isEmpty();
   }
 

@@ -204,11 +204,10 @@ final class BucketEventsTest {
 
   private List<BucketEvent> queue() {
     WebhookRecord webhook = webhook();
-    return machine.read(
-        rows ->
-            LongStream.range(webhook.getHead(), webhook.getTail())
-                .mapToObj(position -> WebhookRows.event(rows, webhook, position))
-                .toList());
+    return machine.read(rows ->
+        LongStream.range(webhook.getHead(), webhook.getTail())
+            .mapToObj(position -> WebhookRows.event(rows, webhook, position))
+            .toList());
   }
 
   private List<String> events() {

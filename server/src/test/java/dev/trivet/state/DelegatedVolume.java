@@ -164,10 +164,9 @@ final class DelegatedVolume {
   }
 
   SharedRead.Result read(long session, String request) {
-    return query(
-        rows ->
-            new SharedRead(rows, VolumeQueries.requireSession(rows, session))
-                .read(parse(request, ReadSharedRequest.class)));
+    return query(rows ->
+        new SharedRead(rows, VolumeQueries.requireSession(rows, session))
+            .read(parse(request, ReadSharedRequest.class)));
   }
 
   ReadSharedResponse found(long session, String request) {

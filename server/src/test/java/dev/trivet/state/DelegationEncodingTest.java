@@ -26,20 +26,20 @@ final class DelegationEncodingTest {
       delimiter = '|',
       textBlock =
           """
-      920303980d02 | create_volume { sharing: SHARING_DELEGATED }
-      c20303980d01 | update_volume { sharing: SHARING_STRICT }
-      a203052a00980d01 | open_session { lease {} can_delegate: true }
-      aa03051200980d01 | renew_session { lease {} can_delegate: true }
-      920d03420102 | update_mount { recall: 2 }
-      920d024802 | update_mount { return_state: RETURN_STATE_STALLED }
-      ba03051203800201 | mutate_volume { operations { is_delegated: true } }
-      ba030712050a03900101 | mutate_volume { operations { make_node { delegate: true } } }
-      ba0306120452021001 | mutate_volume { operations { reserve_inodes { delegate: true } } }
-      ba030a12089201050a01021003 | mutate_volume { operations { offer_inodes { inodes: 2 subtree: 3 } } }
-      ba030512039a0100 | mutate_volume { operations { claim_inodes {} } }
-      ba030b1209a201060a0408021003 | mutate_volume { operations { return_inodes { ranges { start: 2 end: 3 } } } }
-      e20d091a0712050a03800201 | journal { replay { entries { operations { is_delegated: true } } } }
-      """)
+          920303980d02 | create_volume { sharing: SHARING_DELEGATED }
+          c20303980d01 | update_volume { sharing: SHARING_STRICT }
+          a203052a00980d01 | open_session { lease {} can_delegate: true }
+          aa03051200980d01 | renew_session { lease {} can_delegate: true }
+          920d03420102 | update_mount { recall: 2 }
+          920d024802 | update_mount { return_state: RETURN_STATE_STALLED }
+          ba03051203800201 | mutate_volume { operations { is_delegated: true } }
+          ba030712050a03900101 | mutate_volume { operations { make_node { delegate: true } } }
+          ba0306120452021001 | mutate_volume { operations { reserve_inodes { delegate: true } } }
+          ba030a12089201050a01021003 | mutate_volume { operations { offer_inodes { inodes: 2 subtree: 3 } } }
+          ba030512039a0100 | mutate_volume { operations { claim_inodes {} } }
+          ba030b1209a201060a0408021003 | mutate_volume { operations { return_inodes { ranges { start: 2 end: 3 } } } }
+          e20d091a0712050a03800201 | journal { replay { entries { operations { is_delegated: true } } } }
+          """)
   void aCommandOfLevelSevenKeepsItsBytes(String golden, String text) {
     assertBytes(golden, text, Command.class);
   }

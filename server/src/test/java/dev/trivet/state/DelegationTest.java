@@ -136,10 +136,8 @@ final class DelegationTest {
 
     List<VolumeChange> changes = volume.feed(B).getChangesList();
     List<Attributes> sent =
-        volume.query(
-            rows ->
-                new SharedRead(rows, VolumeQueries.requireSession(rows, B))
-                    .changedAttributes(changes));
+        volume.query(rows ->
+            new SharedRead(rows, VolumeQueries.requireSession(rows, B)).changedAttributes(changes));
 
     assertThat(sent).map(Attributes::getInode).containsExactly(ROOT);
     assertThat(volume.found(B, "inode: 1 list_after: ''").getEntries(0))

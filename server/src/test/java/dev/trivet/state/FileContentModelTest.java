@@ -246,30 +246,29 @@ final class FileContentModelTest {
         .hasSize((int) model.files.values().stream().filter(file -> !file.hasName).count());
     try (ReadView view = store.view()) {
       StoredData.check(view, problem -> assertThat(problem).as(at).isNull());
-      model.files.forEach(
-          (inode, file) -> {
-            Attributes found = VolumeQueries.attributes(view, volume.getId(), inode);
-            assertThat(found.getSizeBytes()).as(at).isEqualTo(file.size);
-            assertThat(found.getStoredBytes()).as(at).isEqualTo(file.storedBytes());
-            assertThat(found.getXattrBytes()).as(at).isEqualTo(file.xattrBytes());
-            assertThat(found.getMode()).as(at).isEqualTo(0100000 | file.mode);
-            assertThat(found.getLinks()).as(at).isEqualTo(file.hasName ? 1 : 0);
-            assertThat(
-                    VolumeQueries.xattrs(view, volume.getId(), inode)
-                        .toMessage()
-                        .getXattrsList()
-                        .stream()
-                        .map(x -> Map.entry(x.getName(), x.getValue()))
-                        .toList())
-                .as(at)
-                .isEqualTo(List.copyOf(file.xattrs.entrySet()));
-            assertThat(read(view, volume.getId(), inode, file.size)).as(at).isEqualTo(file.bytes());
-            int from = random.nextInt(FileContentModel.CAPACITY);
-            boolean wantsHole = random.nextBoolean();
-            assertThat(HoleSearch.find(view, volume.getId(), inode, from, wantsHole))
-                .as(at)
-                .isEqualTo(new HoleSearch.Result(file.seek(from, wantsHole), false));
-          });
+      model.files.forEach((inode, file) -> {
+        Attributes found = VolumeQueries.attributes(view, volume.getId(), inode);
+        assertThat(found.getSizeBytes()).as(at).isEqualTo(file.size);
+        assertThat(found.getStoredBytes()).as(at).isEqualTo(file.storedBytes());
+        assertThat(found.getXattrBytes()).as(at).isEqualTo(file.xattrBytes());
+        assertThat(found.getMode()).as(at).isEqualTo(0100000 | file.mode);
+        assertThat(found.getLinks()).as(at).isEqualTo(file.hasName ? 1 : 0);
+        assertThat(
+                VolumeQueries.xattrs(view, volume.getId(), inode)
+                    .toMessage()
+                    .getXattrsList()
+                    .stream()
+                    .map(x -> Map.entry(x.getName(), x.getValue()))
+                    .toList())
+            .as(at)
+            .isEqualTo(List.copyOf(file.xattrs.entrySet()));
+        assertThat(read(view, volume.getId(), inode, file.size)).as(at).isEqualTo(file.bytes());
+        int from = random.nextInt(FileContentModel.CAPACITY);
+        boolean wantsHole = random.nextBoolean();
+        assertThat(HoleSearch.find(view, volume.getId(), inode, from, wantsHole))
+            .as(at)
+            .isEqualTo(new HoleSearch.Result(file.seek(from, wantsHole), false));
+      });
     }
     if (random.nextInt(20) == 0) {
       compareReferences(at);

@@ -152,19 +152,17 @@ final class FileMachine implements AutoCloseable {
    * @param volume a volume's name, or {@code VOLUME@SNAPSHOT}
    */
   Attributes attributes(String volume, long inode) {
-    return read(
-        rows -> {
-          VolumeView view = VolumeView.named(rows, volume);
-          return VolumeQueries.attributes(view.rows(), view.id(), inode);
-        });
+    return read(rows -> {
+      VolumeView view = VolumeView.named(rows, volume);
+      return VolumeQueries.attributes(view.rows(), view.id(), inode);
+    });
   }
 
   List<Slice> slices(String volume, long inode, long from, int limit) {
-    return read(
-        rows -> {
-          VolumeView view = VolumeView.named(rows, volume);
-          return VolumeQueries.slices(view.rows(), view.id(), inode, from, Long.MAX_VALUE, limit);
-        });
+    return read(rows -> {
+      VolumeView view = VolumeView.named(rows, volume);
+      return VolumeQueries.slices(view.rows(), view.id(), inode, from, Long.MAX_VALUE, limit);
+    });
   }
 
   long usedBytes(String volume) {

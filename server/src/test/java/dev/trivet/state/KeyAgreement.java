@@ -185,10 +185,9 @@ final class KeyAgreement {
     model
         .events
         .tailMap(from)
-        .forEach(
-            (revision, events) ->
-                events.forEach(
-                    event -> expected.add(text(revision, event, revision > model.compacted))));
+        .forEach((revision, events) ->
+            events.forEach(
+                event -> expected.add(text(revision, event, revision > model.compacted))));
     assertThat(actual).as(at).isEqualTo(expected);
   }
 

@@ -29,16 +29,13 @@ record KeyAnswers(List<String> keys, long count, boolean more) {
       return new KeyAnswers(List.of(), all.size(), false);
     }
     List<String> passed = new ArrayList<>();
-    all.forEach(
-        (key, version) -> {
-          if (isWithin(version.mod(), request.getMinModRevision(), request.getMaxModRevision())
-              && isWithin(
-                  version.create(),
-                  request.getMinCreateRevision(),
-                  request.getMaxCreateRevision())) {
-            passed.add(key);
-          }
-        });
+    all.forEach((key, version) -> {
+      if (isWithin(version.mod(), request.getMinModRevision(), request.getMaxModRevision())
+          && isWithin(
+              version.create(), request.getMinCreateRevision(), request.getMaxCreateRevision())) {
+        passed.add(key);
+      }
+    });
     Comparator<String> order = order(all, request.getSortTarget());
     passed.sort(request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order);
     List<String> limited =

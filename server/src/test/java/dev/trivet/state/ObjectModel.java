@@ -109,13 +109,12 @@ final class ObjectModel {
           .min(
               Map.Entry.<ByteString, Long>comparingByValue()
                   .thenComparing(Map.Entry.comparingByKey(ExtentModel.ORDER)))
-          .ifPresent(
-              oldest -> {
-                ByteString id = oldest.getKey();
-                extents.garbage.remove(id);
-                extents.references.remove(id);
-                extents.sizes.remove(id);
-              });
+          .ifPresent(oldest -> {
+            ByteString id = oldest.getKey();
+            extents.garbage.remove(id);
+            extents.references.remove(id);
+            extents.sizes.remove(id);
+          });
     }
     return null;
   }

@@ -149,12 +149,11 @@ final class ObjectModelTest {
     int limit = 1 + random.nextInt(5);
     List<ObjectQueries.Named> expected = new ArrayList<>();
     objects(model, bucket)
-        .forEach(
-            (key, stored) -> {
-              if (key.startsWith(prefix) && key.compareTo(after) > 0) {
-                expected.add(new ObjectQueries.Named(key, stored.manifest()));
-              }
-            });
+        .forEach((key, stored) -> {
+          if (key.startsWith(prefix) && key.compareTo(after) > 0) {
+            expected.add(new ObjectQueries.Named(key, stored.manifest()));
+          }
+        });
     ObjectQueries.Page page = ObjectQueries.list(view, bucket, prefix, after, limit);
     assertThat(page.objects())
         .as("%s: prefix '%s' after '%s'", at, prefix, after)
@@ -168,15 +167,14 @@ final class ObjectModelTest {
 
   private static void compareExtents(ReadView view, ObjectModel model, String at) {
     assertThat(count(view, Table.EXTENT)).as(at).isEqualTo(model.extents.references.size());
-    model.extents.references.forEach(
-        (id, references) ->
-            assertThat(ObjectQueries.extent(view, ExtentId.of(id)))
-                .as("extent %s at %s", ExtentId.of(id), at)
-                .isEqualTo(
-                    ExtentRecord.newBuilder()
-                        .setReferences(references)
-                        .setSizeBytes(model.extents.sizes.getOrDefault(id, 0L))
-                        .build()));
+    model.extents.references.forEach((id, references) ->
+        assertThat(ObjectQueries.extent(view, ExtentId.of(id)))
+            .as("extent %s at %s", ExtentId.of(id), at)
+            .isEqualTo(
+                ExtentRecord.newBuilder()
+                    .setReferences(references)
+                    .setSizeBytes(model.extents.sizes.getOrDefault(id, 0L))
+                    .build()));
     assertThat(ObjectQueries.referencedExtents(view, null, 100))
         .as(at)
         .containsExactlyElementsOf(live(model));

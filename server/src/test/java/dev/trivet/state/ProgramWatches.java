@@ -333,11 +333,10 @@ final class ProgramWatches {
       if (watcher.next <= last) {
         keys.events
             .subMap(watcher.next, true, last, true)
-            .forEach(
-                (revision, events) ->
-                    events.stream()
-                        .filter(watcher::wants)
-                        .forEach(event -> wanted.add(Map.entry(revision, event))));
+            .forEach((revision, events) ->
+                events.stream()
+                    .filter(watcher::wants)
+                    .forEach(event -> wanted.add(Map.entry(revision, event))));
       }
       return wanted;
     }
@@ -348,11 +347,10 @@ final class ProgramWatches {
     }
 
     void assertComplete(String at) {
-      watchers.forEach(
-          (id, watcher) -> {
-            assertThat(wanted(watcher, keys.revision())).as("%s: not told to %d", at, id).isEmpty();
-            assertThat(watcher.isLate).as("%s: %d is late and goes on", at, id).isFalse();
-          });
+      watchers.forEach((id, watcher) -> {
+        assertThat(wanted(watcher, keys.revision())).as("%s: not told to %d", at, id).isEmpty();
+        assertThat(watcher.isLate).as("%s: %d is late and goes on", at, id).isFalse();
+      });
     }
   }
 }

@@ -277,16 +277,15 @@ final class RestoreModelTest {
     for (SnapshotPart part : parts) {
       part.getRows()
           .getRowsList()
-          .forEach(
-              row ->
-                  rows.add(
-                      step(
-                          SnapshotPart.newBuilder()
-                              .setRows(
-                                  SnapshotRows.newBuilder()
-                                      .setTable(part.getRows().getTable())
-                                      .addRows(row))
-                              .build())));
+          .forEach(row ->
+              rows.add(
+                  step(
+                      SnapshotPart.newBuilder()
+                          .setRows(
+                              SnapshotRows.newBuilder()
+                                  .setTable(part.getRows().getTable())
+                                  .addRows(row))
+                          .build())));
     }
     if (!rows.isEmpty()) {
       rows.addAll(rows.subList(0, random.nextInt(rows.size())));
@@ -326,11 +325,10 @@ final class RestoreModelTest {
     try (ReadView view = store.view()) {
       LeaseQueries.leases(view)
           .getLeasesList()
-          .forEach(
-              lease -> {
-                var known = LeaseQueries.timeToLive(view, lease.getID(), true);
-                leases.add(lease.getID() + " " + known.getGrantedTTL() + keys(known));
-              });
+          .forEach(lease -> {
+            var known = LeaseQueries.timeToLive(view, lease.getID(), true);
+            leases.add(lease.getID() + " " + known.getGrantedTTL() + keys(known));
+          });
     }
     return leases;
   }

@@ -136,9 +136,8 @@ final class StandbyRulesTest {
     var _ = source.read(standby::follow);
 
     List<Long> sessions =
-        standby.read(
-            rows ->
-                Stream.of(1L, 2L).filter(id -> VolumeQueries.session(rows, id) != null).toList());
+        standby.read(rows ->
+            Stream.of(1L, 2L).filter(id -> VolumeQueries.session(rows, id) != null).toList());
     assertThat(sessions).containsExactly(1L);
   }
 

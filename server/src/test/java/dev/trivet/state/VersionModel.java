@@ -109,16 +109,15 @@ final class VersionModel {
   /** One line for each listed version. */
   List<Map.Entry<String, String>> listVersions(boolean onlyCurrent) {
     List<Map.Entry<String, String>> lines = new ArrayList<>();
-    keys.forEach(
-        (key, versions) -> {
-          for (int i = 0; i < versions.size(); i++) {
-            Body body = versions.get(i).body();
-            if (!onlyCurrent || (i == 0 && body != null)) {
-              String etag = body == null ? "" : body.etag();
-              lines.add(Map.entry(key, versions.get(i).id() + " " + etag + " " + (i == 0)));
-            }
-          }
-        });
+    keys.forEach((key, versions) -> {
+      for (int i = 0; i < versions.size(); i++) {
+        Body body = versions.get(i).body();
+        if (!onlyCurrent || (i == 0 && body != null)) {
+          String etag = body == null ? "" : body.etag();
+          lines.add(Map.entry(key, versions.get(i).id() + " " + etag + " " + (i == 0)));
+        }
+      }
+    });
     return lines;
   }
 

@@ -184,13 +184,12 @@ final class VersionModelTest {
 
     private List<Manifest> smallVersions() {
       List<Manifest> found = new ArrayList<>();
-      model.keys.forEach(
-          (key, versions) ->
-              versions.stream()
-                  .filter(each -> each.body() != null)
-                  .map(each -> machine.read(rows -> Versions.require(rows, BUCKET, key, each.id())))
-                  .filter(Manifest::getIsInline)
-                  .forEach(found::add));
+      model.keys.forEach((key, versions) ->
+          versions.stream()
+              .filter(each -> each.body() != null)
+              .map(each -> machine.read(rows -> Versions.require(rows, BUCKET, key, each.id())))
+              .filter(Manifest::getIsInline)
+              .forEach(found::add));
       return found;
     }
 
@@ -494,9 +493,8 @@ final class VersionModelTest {
     }
 
     private void deleteEverything() {
-      model.keys.forEach(
-          (key, versions) ->
-              versions.forEach(each -> expect(ObjectMachine.delete(key, each.id()), "")));
+      model.keys.forEach((key, versions) ->
+          versions.forEach(each -> expect(ObjectMachine.delete(key, each.id()), "")));
       expect(
           ObjectCommand.newBuilder().setDeleteBucket(RemoveBucket.newBuilder().setBucket(BUCKET)),
           "");

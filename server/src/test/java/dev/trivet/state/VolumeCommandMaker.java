@@ -210,9 +210,8 @@ final class VolumeCommandMaker {
   private Place place(@Nullable VolumeFiles files, int existing) {
     List<Place> places = new ArrayList<>();
     if (files != null && random.nextInt(10) < existing) {
-      files.nodes.forEach(
-          (number, node) ->
-              node.children.keySet().forEach(name -> places.add(new Place(number, name))));
+      files.nodes.forEach((number, node) ->
+          node.children.keySet().forEach(name -> places.add(new Place(number, name))));
     }
     return places.isEmpty()
         ? new Place(parent(files), name())
@@ -233,12 +232,11 @@ final class VolumeCommandMaker {
       return inode(files);
     }
     List<Long> numbers = new ArrayList<>();
-    files.nodes.forEach(
-        (number, node) -> {
-          if (node.isDirectory()) {
-            numbers.add(number);
-          }
-        });
+    files.nodes.forEach((number, node) -> {
+      if (node.isDirectory()) {
+        numbers.add(number);
+      }
+    });
     return numbers.get(random.nextInt(numbers.size()));
   }
 

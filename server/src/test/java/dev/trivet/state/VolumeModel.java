@@ -214,11 +214,10 @@ final class VolumeModel {
     List<Attributes> results = new ArrayList<>();
     command
         .getOperationsList()
-        .forEach(
-            operation -> {
-              results.add(after.apply(operation, session.id(), millis));
-              extentsAfter.settle(millis);
-            });
+        .forEach(operation -> {
+          results.add(after.apply(operation, session.id(), millis));
+          extentsAfter.settle(millis);
+        });
     volumes.put(session.volume(), after);
     extents = extentsAfter;
     for (long id : List.copyOf(volumes.keySet())) {

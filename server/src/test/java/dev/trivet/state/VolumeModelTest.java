@@ -128,20 +128,17 @@ final class VolumeModelTest {
     assertThat(volume).as(at).isNotNull();
     assertThat(volume.getUsedBytes()).as(at).isEqualTo(files.usedBytes());
     assertThat(volume.getInodeCount()).as(at).isEqualTo(files.nodes.size());
-    files.nodes.forEach(
-        (number, node) -> {
-          Attributes expected = node.attributes.build();
-          assertThat(VolumeQueries.attributes(view, volume.getId(), number))
-              .as(at)
-              .isEqualTo(expected);
-          if (node.isDirectory()) {
-            assertThat(listed(view, volume.getId(), number, node.parent, 1 + random.nextInt(4), at))
-                .as(at)
-                .isEqualTo(node.children);
-          } else if ((expected.getMode() & 0170000) == 0100000) {
-            compareBytes(view, volume.getId(), node, random, at);
-          }
-        });
+    files.nodes.forEach((number, node) -> {
+      Attributes expected = node.attributes.build();
+      assertThat(VolumeQueries.attributes(view, volume.getId(), number)).as(at).isEqualTo(expected);
+      if (node.isDirectory()) {
+        assertThat(listed(view, volume.getId(), number, node.parent, 1 + random.nextInt(4), at))
+            .as(at)
+            .isEqualTo(node.children);
+      } else if ((expected.getMode() & 0170000) == 0100000) {
+        compareBytes(view, volume.getId(), node, random, at);
+      }
+    });
   }
 
   /** The whole directory, in pages. */
@@ -202,17 +199,16 @@ final class VolumeModelTest {
   }
 
   private static void compareExtents(ReadView view, ExtentModel extents, String at) {
-    extents.references.forEach(
-        (id, references) -> {
-          ExtentRecord record = ObjectQueries.extent(view, ExtentId.of(id));
-          assertThat(record).as("extent %s at %s", ExtentId.of(id), at).isNotNull();
-          assertThat(record.getReferences())
-              .as("references of %s at %s", ExtentId.of(id), at)
-              .isEqualTo(references.longValue());
-          assertThat(record.getSizeBytes())
-              .as("size of %s at %s", ExtentId.of(id), at)
-              .isEqualTo(extents.sizes.get(id));
-        });
+    extents.references.forEach((id, references) -> {
+      ExtentRecord record = ObjectQueries.extent(view, ExtentId.of(id));
+      assertThat(record).as("extent %s at %s", ExtentId.of(id), at).isNotNull();
+      assertThat(record.getReferences())
+          .as("references of %s at %s", ExtentId.of(id), at)
+          .isEqualTo(references.longValue());
+      assertThat(record.getSizeBytes())
+          .as("size of %s at %s", ExtentId.of(id), at)
+          .isEqualTo(extents.sizes.get(id));
+    });
     TreeMap<ByteString, Integer> named = new TreeMap<>(ExtentModel.ORDER);
     try (Cursor cursor = view.scan(Table.SLICE, new byte[0], null)) {
       while (cursor.next()) {
@@ -225,12 +221,11 @@ final class VolumeModelTest {
       throw new IllegalStateException(e);
     }
     TreeMap<ByteString, Integer> counted = new TreeMap<>(ExtentModel.ORDER);
-    extents.references.forEach(
-        (id, references) -> {
-          if (references > 0) {
-            counted.put(id, references);
-          }
-        });
+    extents.references.forEach((id, references) -> {
+      if (references > 0) {
+        counted.put(id, references);
+      }
+    });
     assertThat(named).as(at).isEqualTo(counted);
     List<ExtentId> garbage = new ArrayList<>();
     ObjectQueries.garbage(view, Long.MAX_VALUE, 100).forEach(row -> garbage.add(row.id()));

@@ -16,23 +16,21 @@ final class ChecksummedFileTest {
   void whateverFailsThereIsTheOldContentOrTheNewOne() throws IOException {
     int runs =
         new EachFailure(home)
-            .of(
-                (real, failing, _) -> {
-                  at(real).write("old".getBytes(UTF_8));
-                  boolean isDone = false;
-                  try {
-                    at(failing).write("the new content".getBytes(UTF_8));
-                    isDone = true;
-                  } catch (IOException _) {
-                    // The new one is never reported.
-                  }
+            .of((real, failing, _) -> {
+              at(real).write("old".getBytes(UTF_8));
+              boolean isDone = false;
+              try {
+                at(failing).write("the new content".getBytes(UTF_8));
+                isDone = true;
+              } catch (IOException _) {
+                // The new one is never reported.
+              }
 
-                  assertThat(read(real))
-                      .isIn(isDone ? "the new content" : "old", "the new content");
-                  // The leftovers of a failure do not block later work.
-                  at(real).write("third".getBytes(UTF_8));
-                  assertThat(read(real)).isEqualTo("third");
-                });
+              assertThat(read(real)).isIn(isDone ? "the new content" : "old", "the new content");
+              // The leftovers of a failure do not block later work.
+              at(real).write("third".getBytes(UTF_8));
+              assertThat(read(real)).isEqualTo("third");
+            });
 
     assertThat(runs).isPositive();
   }

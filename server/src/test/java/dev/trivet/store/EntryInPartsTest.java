@@ -56,15 +56,14 @@ final class EntryInPartsTest {
       List<List<Integer>> torn = new ArrayList<>();
       Thread reader =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    while (!isOver.get()) {
-                      List<Integer> seen = versions(store);
-                      if (seen.size() != KEYS || seen.stream().distinct().count() != 1) {
-                        torn.add(seen);
-                      }
-                    }
-                  });
+              .start(() -> {
+                while (!isOver.get()) {
+                  List<Integer> seen = versions(store);
+                  if (seen.size() != KEYS || seen.stream().distinct().count() != 1) {
+                    torn.add(seen);
+                  }
+                }
+              });
 
       for (int entry = 2; entry < 120; entry++) {
         write(store, entry);

@@ -24,18 +24,17 @@ final class ReplacementTest {
   void whateverFailsThereIsTheOldStoreOrTheNewOne() throws IOException {
     int runs =
         new EachFailure(home)
-            .of(
-                (real, failing, _) -> {
-                  write(real.resolve("store"), OLD);
-                  write(real.resolve("received"), NEW);
-                  boolean isDone = isDone(() -> with(failing));
+            .of((real, failing, _) -> {
+              write(real.resolve("store"), OLD);
+              write(real.resolve("received"), NEW);
+              boolean isDone = isDone(() -> with(failing));
 
-                  // What a restart does.
-                  new Replacement(real.resolve("store")).settle();
+              // What a restart does.
+              new Replacement(real.resolve("store")).settle();
 
-                  assertThat(read(real.resolve("store"))).isIn(isDone ? NEW : OLD, NEW);
-                  assertThat(read(real.resolve("received"))).isEqualTo(NEW);
-                });
+              assertThat(read(real.resolve("store"))).isIn(isDone ? NEW : OLD, NEW);
+              assertThat(read(real.resolve("received"))).isEqualTo(NEW);
+            });
 
     assertThat(runs).isGreaterThan(10);
   }
@@ -59,30 +58,24 @@ final class ReplacementTest {
     AtomicInteger runs = new AtomicInteger();
     var _ =
         new EachFailure(Files.createDirectory(home.resolve("first")))
-            .of(
-                (first, failing, _) -> {
-                  write(first.resolve("store"), OLD);
-                  write(first.resolve("received"), NEW);
-                  boolean isDone = isDone(() -> with(failing));
-                  Path second = home.resolve("second-" + first.getFileName());
-                  int more =
-                      new EachFailure(Files.createDirectory(second))
-                          .of(
-                              (real, failingAgain, _) -> {
-                                Directories.linkTree(first, real);
-                                var _ =
-                                    isDone(
-                                        () ->
-                                            new Replacement(failingAgain.resolve("store"))
-                                                .settle());
+            .of((first, failing, _) -> {
+              write(first.resolve("store"), OLD);
+              write(first.resolve("received"), NEW);
+              boolean isDone = isDone(() -> with(failing));
+              Path second = home.resolve("second-" + first.getFileName());
+              int more =
+                  new EachFailure(Files.createDirectory(second))
+                      .of((real, failingAgain, _) -> {
+                        Directories.linkTree(first, real);
+                        var _ =
+                            isDone(() -> new Replacement(failingAgain.resolve("store")).settle());
 
-                                new Replacement(real.resolve("store")).settle();
+                        new Replacement(real.resolve("store")).settle();
 
-                                assertThat(read(real.resolve("store")))
-                                    .isIn(isDone ? NEW : OLD, NEW);
-                              });
-                  runs.addAndGet(more);
-                });
+                        assertThat(read(real.resolve("store"))).isIn(isDone ? NEW : OLD, NEW);
+                      });
+              runs.addAndGet(more);
+            });
 
     assertThat(runs).hasPositiveValue();
   }

@@ -380,12 +380,11 @@ final class StoreTest {
     List<String> rows = new ArrayList<>();
     model
         .tailMap(from)
-        .forEach(
-            (key, value) -> {
-              if (to == null || key.compareTo(to) < 0) {
-                rows.add(key + "=" + value);
-              }
-            });
+        .forEach((key, value) -> {
+          if (to == null || key.compareTo(to) < 0) {
+            rows.add(key + "=" + value);
+          }
+        });
     return rows;
   }
 

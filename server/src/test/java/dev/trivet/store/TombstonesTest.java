@@ -122,9 +122,8 @@ final class TombstonesTest {
       }
       views.put(tables.view(() -> {}), List.copyOf(model));
 
-      views.forEach(
-          (view, rows) ->
-              assertThat(keys(view.scan(Table.SWEEP, new byte[0], null))).isEqualTo(rows));
+      views.forEach((view, rows) ->
+          assertThat(keys(view.scan(Table.SWEEP, new byte[0], null))).isEqualTo(rows));
     }
     views.keySet().forEach(ReadView::close);
   }

@@ -142,11 +142,10 @@ final class WatchHubTest {
         CountDownLatch begun = new CountDownLatch(1);
         Thread applying =
             Thread.ofPlatform()
-                .start(
-                    () -> {
-                      begun.countDown();
-                      hub.onApplied(entry);
-                    });
+                .start(() -> {
+                  begun.countDown();
+                  hub.onApplied(entry);
+                });
         begun.await();
         Watcher late = new Watcher(hub, history.currentRevision(), event -> true);
         applying.join();

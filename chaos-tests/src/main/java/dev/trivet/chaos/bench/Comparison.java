@@ -40,14 +40,13 @@ final class Comparison {
             + " | Trivet p50 / p99 / p99.9 ms | etcd CPU µs/op | Trivet CPU µs/op"
             + " | etcd RSS MiB | Trivet RSS MiB |");
     lines.add("|---|---|---|---|---|---|---|---|---|---|---|");
-    runs.forEach(
-        (task, both) -> {
-          List<LoadReport> etcd = both.getOrDefault(Software.ETCD, List.of());
-          List<LoadReport> ours = both.getOrDefault(Software.TRIVET, List.of());
-          if (!etcd.isEmpty() && !ours.isEmpty()) {
-            lines.add(row(task, etcd, ours));
-          }
-        });
+    runs.forEach((task, both) -> {
+      List<LoadReport> etcd = both.getOrDefault(Software.ETCD, List.of());
+      List<LoadReport> ours = both.getOrDefault(Software.TRIVET, List.of());
+      if (!etcd.isEmpty() && !ours.isEmpty()) {
+        lines.add(row(task, etcd, ours));
+      }
+    });
     return lines;
   }
 

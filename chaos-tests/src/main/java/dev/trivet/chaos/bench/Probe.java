@@ -43,13 +43,12 @@ final class Probe implements AutoCloseable {
                 .keys()
                 .async()
                 .put(KEY, KEY)
-                .whenComplete(
-                    (_, failure) -> {
-                      underWay.decrementAndGet();
-                      if (failure == null) {
-                        answered(begun);
-                      }
-                    });
+                .whenComplete((_, failure) -> {
+                  underWay.decrementAndGet();
+                  if (failure == null) {
+                    answered(begun);
+                  }
+                });
       }
       try {
         Thread.sleep(PAUSE_MILLIS);

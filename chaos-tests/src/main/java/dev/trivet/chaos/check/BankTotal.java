@@ -31,12 +31,11 @@ public final class BankTotal {
           findings.add(
               SUM, "the accounts have %d together, not %d".formatted(sum, total), operation);
         }
-        balances.forEach(
-            (account, balance) -> {
-              if (balance < 0) {
-                findings.add(DEBT, account + " has " + balance, operation);
-              }
-            });
+        balances.forEach((account, balance) -> {
+          if (balance < 0) {
+            findings.add(DEBT, account + " has " + balance, operation);
+          }
+        });
       }
     }
     return findings.judgement(reads + " reads");

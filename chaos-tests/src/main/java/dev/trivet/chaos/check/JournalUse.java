@@ -65,12 +65,11 @@ public final class JournalUse {
     if (replayed.isEmpty()) {
       findings.add(REPLAYED, "no fault crashed a mount");
     }
-    replayed.forEach(
-        (fault, entries) -> {
-          if (entries == 0) {
-            findings.add(REPLAYED, "no entry was replayed after any " + fault);
-          }
-        });
+    replayed.forEach((fault, entries) -> {
+      if (entries == 0) {
+        findings.add(REPLAYED, "no entry was replayed after any " + fault);
+      }
+    });
     long appends = observations.stream().mapToLong(Observation::appends).sum();
     return findings.judgement(appends + " appends on all nodes; replayed entries: " + replayed);
   }

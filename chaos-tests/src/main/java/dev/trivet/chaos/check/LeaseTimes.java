@@ -93,12 +93,11 @@ public final class LeaseTimes {
     private void checkGone(Operation<LeaseCall, LeaseResult> look) {
       if (call(look) instanceof LeaseCall.Look(long _, String key)
           && calls.stream()
-              .anyMatch(
-                  other ->
-                      call(other) instanceof LeaseCall.Attach(long _, String attached)
-                          && attached.equals(key)
-                          && answer(other, LeaseResult.Attached.class)
-                          && other.endNanos() < look.beginNanos())) {
+              .anyMatch(other ->
+                  call(other) instanceof LeaseCall.Attach(long _, String attached)
+                      && attached.equals(key)
+                      && answer(other, LeaseResult.Attached.class)
+                      && other.endNanos() < look.beginNanos())) {
         checkNotEarly(look, "'" + key + "' is gone");
       }
     }
@@ -163,10 +162,8 @@ public final class LeaseTimes {
 
     private boolean wasAttachedBefore(Operation<LeaseCall, LeaseResult> look) {
       return calls.stream()
-          .anyMatch(
-              other ->
-                  answer(other, LeaseResult.Attached.class)
-                      && other.endNanos() < look.beginNanos());
+          .anyMatch(other ->
+              answer(other, LeaseResult.Attached.class) && other.endNanos() < look.beginNanos());
     }
 
     /** The end of the longest time to live that any renewal can have given. */

@@ -44,16 +44,15 @@ public final class Linearizability {
     Findings findings = new Findings("linearizability");
     List<String> undecided = new ArrayList<>();
     Map<String, List<Operation<C, R>>> objects = byObject(model, operations);
-    objects.forEach(
-        (key, own) -> {
-          switch (new PlacementSearch<>(model, model.simplified(own), budget).run()) {
-            case PlacementSearch.Ending.Placed<S, C, R> _ -> {}
-            case PlacementSearch.Ending.Impossible<S, C, R>(var call, var states) ->
-                findings.add(PROMISE, words(key, call, states), window(own, call));
-            case PlacementSearch.Ending.TooHard<S, C, R>(var call, var why) ->
-                undecided.add("%s: %s, at %s".formatted(key, why, Words.of(call)));
-          }
-        });
+    objects.forEach((key, own) -> {
+      switch (new PlacementSearch<>(model, model.simplified(own), budget).run()) {
+        case PlacementSearch.Ending.Placed<S, C, R> _ -> {}
+        case PlacementSearch.Ending.Impossible<S, C, R>(var call, var states) ->
+            findings.add(PROMISE, words(key, call, states), window(own, call));
+        case PlacementSearch.Ending.TooHard<S, C, R>(var call, var why) ->
+            undecided.add("%s: %s, at %s".formatted(key, why, Words.of(call)));
+      }
+    });
     Judgement judged =
         findings.judgement("%d calls of %d keys".formatted(operations.size(), objects.size()));
     return undecided.isEmpty() || !judged.passed()

@@ -48,12 +48,11 @@ public final class ListAppend {
     Map<String, List<ListWork>> unseen = new TreeMap<>();
     for (ListWork work : all) {
       work.appends()
-          .forEach(
-              (list, elements) -> {
-                if (work.isAnswered() && !orders.order(list).containsAll(elements)) {
-                  unseen.computeIfAbsent(list, _ -> new ArrayList<>()).add(work);
-                }
-              });
+          .forEach((list, elements) -> {
+            if (work.isAnswered() && !orders.order(list).containsAll(elements)) {
+              unseen.computeIfAbsent(list, _ -> new ArrayList<>()).add(work);
+            }
+          });
     }
     TransactionGraph graph = new TransactionGraph(all.stream().map(ListWork::operation).toList());
     for (String list : lists(all)) {
@@ -68,32 +67,31 @@ public final class ListAppend {
     }
     for (ListWork work : all) {
       work.found()
-          .forEach(
-              (list, read) -> {
-                List<Long> order = orders.order(list);
-                int size = read.size();
-                if (size > 0) {
-                  graph.add(
-                      orders.writer(list, read.getLast()).number(),
-                      TransactionGraph.Need.SEEN,
-                      work.number(),
-                      "whose %d in %s was read by".formatted(read.getLast(), list));
-                }
-                if (size < order.size()) {
-                  graph.add(
-                      work.number(),
-                      TransactionGraph.Need.NOT_SEEN,
-                      orders.writer(list, order.get(size)).number(),
-                      "which did not see %d in %s of".formatted(order.get(size), list));
-                }
-                for (ListWork writer : unseen.getOrDefault(list, List.of())) {
-                  graph.add(
-                      work.number(),
-                      TransactionGraph.Need.NOT_SEEN,
-                      writer.number(),
-                      "which did not see %s in %s of".formatted(writer.appends().get(list), list));
-                }
-              });
+          .forEach((list, read) -> {
+            List<Long> order = orders.order(list);
+            int size = read.size();
+            if (size > 0) {
+              graph.add(
+                  orders.writer(list, read.getLast()).number(),
+                  TransactionGraph.Need.SEEN,
+                  work.number(),
+                  "whose %d in %s was read by".formatted(read.getLast(), list));
+            }
+            if (size < order.size()) {
+              graph.add(
+                  work.number(),
+                  TransactionGraph.Need.NOT_SEEN,
+                  orders.writer(list, order.get(size)).number(),
+                  "which did not see %d in %s of".formatted(order.get(size), list));
+            }
+            for (ListWork writer : unseen.getOrDefault(list, List.of())) {
+              graph.add(
+                  work.number(),
+                  TransactionGraph.Need.NOT_SEEN,
+                  writer.number(),
+                  "which did not see %s in %s of".formatted(writer.appends().get(list), list));
+            }
+          });
     }
     return graph;
   }

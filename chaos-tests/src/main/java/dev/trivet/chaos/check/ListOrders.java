@@ -27,16 +27,12 @@ final class ListOrders {
   ListOrders(List<ListWork> all) {
     for (ListWork work : all) {
       work.appends()
-          .forEach(
-              (list, elements) ->
-                  elements.forEach(element -> writers.put(new Element(list, element), work)));
+          .forEach((list, elements) ->
+              elements.forEach(element -> writers.put(new Element(list, element), work)));
       work.found()
-          .forEach(
-              (list, read) ->
-                  longest.merge(
-                      list,
-                      work,
-                      (one, other) -> read.size() > read(one, list).size() ? other : one));
+          .forEach((list, read) ->
+              longest.merge(
+                  list, work, (one, other) -> read.size() > read(one, list).size() ? other : one));
     }
   }
 

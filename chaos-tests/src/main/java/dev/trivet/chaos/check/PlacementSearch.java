@@ -160,10 +160,9 @@ final class PlacementSearch<S, C, R> {
     if ((placement.placed() & call.mask()) == 0) {
       model
           .answered(placement.state(), call.operation().call(), call.answer())
-          .ifPresent(
-              state ->
-                  each.accept(
-                      new Placement<>(state, placement.placed() | call.mask(), placement.used())));
+          .ifPresent(state ->
+              each.accept(
+                  new Placement<>(state, placement.placed() | call.mask(), placement.used())));
     }
   }
 

@@ -90,11 +90,10 @@ public final class RegisterModel
       }
     }
     return operations.stream()
-        .map(
-            operation ->
-                operation.result() instanceof Result.Unknown<RegisterResponse>
-                    ? withCall(operation, withoutUnseen(operation.call(), seen))
-                    : operation)
+        .map(operation ->
+            operation.result() instanceof Result.Unknown<RegisterResponse>
+                ? withCall(operation, withoutUnseen(operation.call(), seen))
+                : operation)
         .toList();
   }
 

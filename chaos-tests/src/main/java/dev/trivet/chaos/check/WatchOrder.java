@@ -203,20 +203,16 @@ public final class WatchOrder {
     }
     facts
         .subMap(stream.startRevision(), true, reached, true)
-        .forEach(
-            (revision, byKey) ->
-                byKey.forEach(
-                    (key, fact) -> {
-                      if (key.startsWith(stream.prefix())
-                          && !spots.contains(new Spot(revision, key))) {
-                        findings.add(
-                            WHOLE,
-                            "%s did not see %s at revision %d, as %s did"
-                                .formatted(
-                                    stream.watcher(), fact.change(), revision, fact.witness()),
-                            fact.operations());
-                      }
-                    }));
+        .forEach((revision, byKey) ->
+            byKey.forEach((key, fact) -> {
+              if (key.startsWith(stream.prefix()) && !spots.contains(new Spot(revision, key))) {
+                findings.add(
+                    WHOLE,
+                    "%s did not see %s at revision %d, as %s did"
+                        .formatted(stream.watcher(), fact.change(), revision, fact.witness()),
+                    fact.operations());
+              }
+            }));
   }
 
   private void find(String promise, WatchStream stream, Seen seen, String why) {

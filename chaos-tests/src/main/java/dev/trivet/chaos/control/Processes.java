@@ -33,10 +33,9 @@ public final class Processes {
             List.of("-XX:TieredStopAtLevel=4", "-Djava.io.tmpdir=" + node.folder().getParent()));
     flags.addAll(jvmFlags);
     List<String> command = new ArrayList<>(LocalCluster.java(flags));
-    command.replaceAll(
-        word ->
-            word.replaceFirst("/node\\.args$", "/cli.args")
-                .replaceFirst("/trivet\\.aot$", "/commands.aot"));
+    command.replaceAll(word ->
+        word.replaceFirst("/node\\.args$", "/cli.args")
+            .replaceFirst("/trivet\\.aot$", "/commands.aot"));
     command.add(LocalCluster.MAIN);
     command.addAll(arguments);
     Path log = node.logFile().resolveSibling(arguments.getFirst() + "-command.log");

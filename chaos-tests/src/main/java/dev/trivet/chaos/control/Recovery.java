@@ -62,15 +62,12 @@ public final class Recovery {
       }
       List<String> behind =
           environment.nodes().stream()
-              .flatMap(
-                  node ->
-                      Stream.of(notReady(node))
-                          .filter(why -> !why.isEmpty())
-                          .map(
-                              why ->
-                                  "%s (%s%s)"
-                                      .formatted(
-                                          node.name(), why, rejections.getOrDefault(node, ""))))
+              .flatMap(node ->
+                  Stream.of(notReady(node))
+                      .filter(why -> !why.isEmpty())
+                      .map(why ->
+                          "%s (%s%s)"
+                              .formatted(node.name(), why, rejections.getOrDefault(node, ""))))
               .toList();
       if (behind.isEmpty() && hasWritten()) {
         long millis = (System.nanoTime() - begin) / 1_000_000;

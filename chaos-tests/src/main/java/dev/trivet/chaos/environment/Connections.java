@@ -49,12 +49,11 @@ final class Connections {
     String remote = address(to) + port(toPort);
     return table.stream()
         .map(line -> line.strip().split("\\s+", -1))
-        .filter(
-            columns ->
-                columns.length > INODE
-                    && columns[LOCAL].endsWith(local)
-                    && columns[REMOTE].endsWith(remote)
-                    && columns[STATE].equals(ESTABLISHED))
+        .filter(columns ->
+            columns.length > INODE
+                && columns[LOCAL].endsWith(local)
+                && columns[REMOTE].endsWith(remote)
+                && columns[STATE].equals(ESTABLISHED))
         .map(columns -> columns[INODE])
         .findFirst();
   }

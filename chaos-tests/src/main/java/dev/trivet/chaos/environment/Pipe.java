@@ -43,11 +43,10 @@ final class Pipe {
   void start(Runnable atEnd) {
     Thread.ofVirtual().start(this::read);
     Thread.ofVirtual()
-        .start(
-            () -> {
-              write();
-              atEnd.run();
-            });
+        .start(() -> {
+          write();
+          atEnd.run();
+        });
   }
 
   private void read() {

@@ -65,16 +65,15 @@ final class Burst {
         ByteString key = ByteString.copyFromUtf8("burst/" + i);
         writers.add(
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      while (!isOver.get()) {
-                        try {
-                          client.keys().put(key, value);
-                        } catch (TrivetException _) {
-                          // More follow.
-                        }
-                      }
-                    }));
+                .start(() -> {
+                  while (!isOver.get()) {
+                    try {
+                      client.keys().put(key, value);
+                    } catch (TrivetException _) {
+                      // More follow.
+                    }
+                  }
+                }));
       }
       var _ = Waiting.comes(LIMIT, isEnough);
       isOver.set(true);

@@ -75,15 +75,14 @@ public final class Faults {
           all().stream()
               .filter(kind -> kind.name().equals(name))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      new IllegalArgumentException(
-                          "no fault is called '%s', there are: %s"
-                              .formatted(
-                                  name,
-                                  all().stream()
-                                      .map(FaultKind::name)
-                                      .collect(Collectors.joining(" "))))));
+              .orElseThrow(() ->
+                  new IllegalArgumentException(
+                      "no fault is called '%s', there are: %s"
+                          .formatted(
+                              name,
+                              all().stream()
+                                  .map(FaultKind::name)
+                                  .collect(Collectors.joining(" "))))));
     }
     return found;
   }

@@ -150,11 +150,10 @@ final class MemberFaults {
       victim.start();
     }
     return InjectedFault.on(List.of(victim), () -> Evidence.NONE, () -> {})
-        .thenLook(
-            () -> {
-              String said = Traces.first(victim, begin, INSTALLED);
-              return new Evidence(!said.isEmpty(), entries + " entries missed; " + said);
-            });
+        .thenLook(() -> {
+          String said = Traces.first(victim, begin, INSTALLED);
+          return new Evidence(!said.isEmpty(), entries + " entries missed; " + said);
+        });
   }
 
   private static boolean hasSaid(LocalNode node, long sinceBytes) {

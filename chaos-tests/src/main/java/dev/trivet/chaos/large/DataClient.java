@@ -127,10 +127,9 @@ final class DataClient implements AutoCloseable {
           Slice.newBuilder().setInline(ByteString.copyFrom(DataSet.objectContent(i)));
       files(volume, i * (data.directoriesPerVolume() / directories)).stream()
           .limit(OVERWRITTEN_PER_DIRECTORY)
-          .forEach(
-              file ->
-                  request.addOperations(
-                      DataWriter.wholeFile(file.getAttributes().getInode(), content)));
+          .forEach(file ->
+              request.addOperations(
+                  DataWriter.wholeFile(file.getAttributes().getInode(), content)));
       var _ = volumes().mutate(request.build());
     }
     var _ = volumes().closeSession(CloseSessionRequest.newBuilder().setSessionId(session).build());

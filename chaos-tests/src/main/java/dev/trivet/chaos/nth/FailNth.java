@@ -169,15 +169,12 @@ public final class FailNth implements Callable<Integer> {
       }
     }
     words.forEach((word, count) -> System.out.println(count + " x " + word));
-    results.forEach(
-        result ->
-            result
-                .broken()
-                .forEach(
-                    broken ->
-                        System.out.printf(
-                            "BROKEN %s, %s: %s%n",
-                            result.scenario().word(), result.operation(), broken)));
+    results.forEach(result ->
+        result
+            .broken()
+            .forEach(broken ->
+                System.out.printf(
+                    "BROKEN %s, %s: %s%n", result.scenario().word(), result.operation(), broken)));
     boolean passed = results.stream().allMatch(result -> result.broken().isEmpty());
     System.out.println(passed ? "KEPT" : "BROKEN");
   }

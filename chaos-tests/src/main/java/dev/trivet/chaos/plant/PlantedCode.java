@@ -41,9 +41,8 @@ public final class PlantedCode {
   /** A transaction's guards without those that compare a key's create revision. */
   public static List<Compare> withoutFences(List<Compare> guards) {
     return guards.stream()
-        .filter(
-            guard ->
-                guard.getTarget() != Compare.CompareTarget.CREATE || guard.getCreateRevision() == 0)
+        .filter(guard ->
+            guard.getTarget() != Compare.CompareTarget.CREATE || guard.getCreateRevision() == 0)
         .toList();
   }
 

@@ -48,12 +48,10 @@ public final class Plants {
     return all().stream()
         .filter(plant -> plant.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "no planted bug is called '%s', there are: %s"
-                        .formatted(
-                            name, String.join(" ", all().stream().map(Plant::name).toList()))));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "no planted bug is called '%s', there are: %s"
+                    .formatted(name, String.join(" ", all().stream().map(Plant::name).toList()))));
   }
 
   private static Plant staleRead() {

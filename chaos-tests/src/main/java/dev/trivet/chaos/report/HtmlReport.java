@@ -130,12 +130,11 @@ public final class HtmlReport {
     }
     List<String> gaps =
         load.gaps().stream()
-            .map(
-                gap ->
-                    "%s s at %s s"
-                        .formatted(
-                            Markup.number(gap.endSeconds() - gap.beginSeconds()),
-                            Markup.number(gap.beginSeconds())))
+            .map(gap ->
+                "%s s at %s s"
+                    .formatted(
+                        Markup.number(gap.endSeconds() - gap.beginSeconds()),
+                        Markup.number(gap.beginSeconds())))
             .toList();
     return "; no answer for " + String.join(", ", gaps);
   }

@@ -12,17 +12,16 @@ final class Markup {
     value
         .toString()
         .codePoints()
-        .forEach(
-            point -> {
-              switch (point) {
-                case '<' -> safe.append("&lt;");
-                case '>' -> safe.append("&gt;");
-                case '&' -> safe.append("&amp;");
-                case '"' -> safe.append("&quot;");
-                case '\'' -> safe.append("&#39;");
-                default -> safe.appendCodePoint(isXml(point) ? point : '?');
-              }
-            });
+        .forEach(point -> {
+          switch (point) {
+            case '<' -> safe.append("&lt;");
+            case '>' -> safe.append("&gt;");
+            case '&' -> safe.append("&amp;");
+            case '"' -> safe.append("&quot;");
+            case '\'' -> safe.append("&#39;");
+            default -> safe.appendCodePoint(isXml(point) ? point : '?');
+          }
+        });
     return safe.toString();
   }
 

@@ -17,11 +17,11 @@ public final class TrendReport {
     StringBuilder page =
         new StringBuilder(
             """
-        <!DOCTYPE html>
-        <html lang="en"><head><meta charset="utf-8"/><title>%1$s endurance</title><style>%2$s</style></head><body><main>
-        <header class="%1$s"><p class="verdict">%1$s</p><div><h1>Endurance</h1>
-        <p>Faults are shaded. From the second third of the run to the last, no median may get worse by more than %3$.0f%%. A process that was restarted is judged by its peaks.</p></div></header>
-        """
+            <!DOCTYPE html>
+            <html lang="en"><head><meta charset="utf-8"/><title>%1$s endurance</title><style>%2$s</style></head><body><main>
+            <header class="%1$s"><p class="verdict">%1$s</p><div><h1>Endurance</h1>
+            <p>Faults are shaded. From the second third of the run to the last, no median may get worse by more than %3$.0f%%. A process that was restarted is judged by its peaks.</p></div></header>
+            """
                 .formatted(
                     violations.isEmpty() ? "KEPT" : "BROKEN",
                     HtmlReport.style(),

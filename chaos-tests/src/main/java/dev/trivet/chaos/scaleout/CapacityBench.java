@@ -112,15 +112,14 @@ public final class CapacityBench {
     Set<Copy> seen = new HashSet<>();
     testbed.add("n4");
     double during =
-        throughput(
-            () ->
-                testbed.await(
-                    "the layout is at rest",
-                    status -> {
-                      LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
-                      seen.addAll(testbed.servers().copies());
-                      return testbed.isAtRest(status);
-                    }));
+        throughput(() ->
+            testbed.await(
+                "the layout is at rest",
+                status -> {
+                  LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
+                  seen.addAll(testbed.servers().copies());
+                  return testbed.isAtRest(status);
+                }));
     reportMoved(original, seen);
     testbed.awaitUnlinks(original);
     double after = throughput(() -> Thread.sleep(BASELINE));
@@ -141,10 +140,8 @@ public final class CapacityBench {
     long minimumBytes = sizes.values().stream().mapToLong(Long::longValue).sum() * 3 / 4;
     long movedBytes =
         seen.stream()
-            .filter(
-                copy ->
-                    !original.contains(copy)
-                        && Objects.equals(sizes.get(copy.extent()), copy.bytes()))
+            .filter(copy ->
+                !original.contains(copy) && Objects.equals(sizes.get(copy.extent()), copy.bytes()))
             .mapToLong(Copy::bytes)
             .sum();
     report(

@@ -218,10 +218,9 @@ record Testbed(
             stepLimit,
             () ->
                 Optional.of(client.scrubs().status())
-                    .filter(
-                        status ->
-                            status.getVerdict() != ScrubStatus.Verdict.RUNNING
-                                && status.getVerdict() != ScrubStatus.Verdict.INCOMPLETE));
+                    .filter(status ->
+                        status.getVerdict() != ScrubStatus.Verdict.RUNNING
+                            && status.getVerdict() != ScrubStatus.Verdict.INCOMPLETE));
     report(
         "the scrub is %s, and repaired %d copies"
             .formatted(

@@ -48,10 +48,9 @@ final class Causes {
 
   boolean explains(Observer.End end) {
     return causes.stream()
-        .anyMatch(
-            cause ->
-                cause.affected.test(end.container())
-                    && cause.beginMillis <= end.missedMillis()
-                    && end.seenMillis() <= cause.endMillis);
+        .anyMatch(cause ->
+            cause.affected.test(end.container())
+                && cause.beginMillis <= end.missedMillis()
+                && end.seenMillis() <= cause.endMillis);
   }
 }

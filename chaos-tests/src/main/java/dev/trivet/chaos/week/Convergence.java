@@ -174,14 +174,11 @@ final class Convergence {
 
   private long waitingSpares() {
     return Lab.SERVERS.stream()
-        .filter(
-            server ->
-                lab.ask(
-                        server,
-                        docker -> Optional.ofNullable(docker.findVolume(App.SPARED.volume())))
-                    .flatMap(found -> found)
-                    .filter(volume -> "a spare is waiting".equals(volume.status().get("here")))
-                    .isPresent())
+        .filter(server ->
+            lab.ask(server, docker -> Optional.ofNullable(docker.findVolume(App.SPARED.volume())))
+                .flatMap(found -> found)
+                .filter(volume -> "a spare is waiting".equals(volume.status().get("here")))
+                .isPresent())
         .count();
   }
 }

@@ -96,9 +96,8 @@ final class Invariants {
             .toList();
     boolean hasWrite =
         history.stream()
-            .anyMatch(
-                operation ->
-                    operation.result().equals(new Result.Answered<>(new SetResponse.Added())));
+            .anyMatch(operation ->
+                operation.result().equals(new Result.Answered<>(new SetResponse.Added())));
     return new Judgement(
         "writes to " + target,
         judged.passed() && !(wasReadAtTheEnd && hasWrite) ? Outcome.UNDECIDED : judged.outcome(),
@@ -174,11 +173,10 @@ final class Invariants {
               start.app(), start, (known, next) -> next.version() > known.version() ? next : known);
       boolean wasAsked =
           rollbacks.stream()
-              .anyMatch(
-                  rollback ->
-                      rollback.app() == start.app()
-                          && rollback.millis() <= start.millis()
-                          && highest.version() <= rollback.newest());
+              .anyMatch(rollback ->
+                  rollback.app() == start.app()
+                      && rollback.millis() <= start.millis()
+                      && highest.version() <= rollback.newest());
       boolean overlaps =
           !start.app().isDatabase() && start.millis() - highest.millis() < OVERLAP_MILLIS;
       if (start.version() < highest.version() && !wasAsked && !overlaps) {
@@ -203,14 +201,13 @@ final class Invariants {
     List<String> violations =
         ends.stream()
             .filter(end -> !causes.explains(end))
-            .map(
-                end ->
-                    "container %s of %s on n%d had ended by %s"
-                        .formatted(
-                            end.container().id(),
-                            end.container().service(),
-                            end.container().server(),
-                            Instant.ofEpochMilli(end.missedMillis())))
+            .map(end ->
+                "container %s of %s on n%d had ended by %s"
+                    .formatted(
+                        end.container().id(),
+                        end.container().service(),
+                        end.container().server(),
+                        Instant.ofEpochMilli(end.missedMillis())))
             .toList();
     return judge(
         "replacements",

@@ -85,10 +85,8 @@ final class Mistakes {
   private void setOthers(int server, String availability) {
     Lab.SERVERS.stream()
         .filter(other -> other != server)
-        .forEach(
-            other ->
-                lab.type(
-                    1, "docker node update --availability %s n%d".formatted(availability, other)));
+        .forEach(other ->
+            lab.type(1, "docker node update --availability %s n%d".formatted(availability, other)));
   }
 
   /** Swarm first removes a replica that shares its server, which leaves a gap in the slots. */
@@ -102,12 +100,11 @@ final class Mistakes {
 
   private void scale(App app, int replicas) {
     operator.scale(app, replicas);
-    convergence.await(
-        () ->
-            observer.running(app.service()).size() == replicas
-                    && (app != App.SLOTS || volumesOfSlots().size() == replicas)
-                ? List.of()
-                : List.of(app.service() + " is not scaled to " + replicas));
+    convergence.await(() ->
+        observer.running(app.service()).size() == replicas
+                && (app != App.SLOTS || volumesOfSlots().size() == replicas)
+            ? List.of()
+            : List.of(app.service() + " is not scaled to " + replicas));
   }
 
   private void shutDownAll(Step step) {
@@ -115,11 +112,10 @@ final class Mistakes {
     provider.run(step);
     savers.stream()
         .filter(container -> !records.hasSaved(container.id()))
-        .forEach(
-            container ->
-                violations.add(
-                    "container %s could not save its state when all servers shut down"
-                        .formatted(container.id())));
+        .forEach(container ->
+            violations.add(
+                "container %s could not save its state when all servers shut down"
+                    .formatted(container.id())));
   }
 
   private Set<String> volumesOfSlots() {

@@ -54,17 +54,16 @@ final class Observer implements AutoCloseable {
 
   private static List<Container> list(int server, DockerApi docker) {
     return docker.containers(DockerApi.ALL).stream()
-        .map(
-            each ->
-                new Container(
-                    server,
-                    each.id().substring(0, 12),
-                    each.name().equals(DRIVER)
-                        ? DRIVER
-                        : each.label(ContainerSummary.SERVICE_NAME_LABEL),
-                    each.label(ContainerSummary.TASK_LABEL),
-                    each.name().replaceAll("^[^.]*\\.|\\.[^.]*$", ""),
-                    each.label(Release.VERSION)))
+        .map(each ->
+            new Container(
+                server,
+                each.id().substring(0, 12),
+                each.name().equals(DRIVER)
+                    ? DRIVER
+                    : each.label(ContainerSummary.SERVICE_NAME_LABEL),
+                each.label(ContainerSummary.TASK_LABEL),
+                each.name().replaceAll("^[^.]*\\.|\\.[^.]*$", ""),
+                each.label(Release.VERSION)))
         // These end by themselves.
         .filter(container -> !container.service().matches("|job|trivet-helper-.*"))
         .toList();

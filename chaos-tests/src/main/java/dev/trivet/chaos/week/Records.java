@@ -44,19 +44,15 @@ final class Records {
 
   List<Start> starts() {
     return rows("starts")
-        .map(
-            row ->
-                new Start(
-                    App.named(row[0]), Integer.parseInt(row[1]), row[2], Long.parseLong(row[3])))
+        .map(row ->
+            new Start(App.named(row[0]), Integer.parseInt(row[1]), row[2], Long.parseLong(row[3])))
         .toList();
   }
 
   List<Write> writes() {
     return rows("writes")
-        .map(
-            row ->
-                new Write(
-                    App.named(row[0]), row[1], Long.parseLong(row[2]), Long.parseLong(row[3])))
+        .map(row ->
+            new Write(App.named(row[0]), row[1], Long.parseLong(row[2]), Long.parseLong(row[3])))
         .toList();
   }
 
@@ -76,9 +72,8 @@ final class Records {
         .forEach(row -> acknowledged.put(row[1], Long.parseLong(row[2])));
     return rows("attempts")
         .filter(row -> row[0].equals(target))
-        .map(
-            row ->
-                new Attempt(row[1], Long.parseLong(row[2]), acknowledged.getOrDefault(row[1], 0L)))
+        .map(row ->
+            new Attempt(row[1], Long.parseLong(row[2]), acknowledged.getOrDefault(row[1], 0L)))
         .toList();
   }
 

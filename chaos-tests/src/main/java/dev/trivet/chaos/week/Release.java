@@ -45,26 +45,26 @@ record Release(App app, int version, int replicas, Set<String> options, boolean 
       }
     }
     return """
-        version: "3.8"
-        services:
-          app:
-            image: %s
-            entrypoint: [sh, /records/%s]
-            environment: {APP: %s, VERSION: "%d", BROKEN: "%s", SLOT: "%s", POSTGRES_PASSWORD: example, PGDATA: %s/pgdata}
-            labels: {%s: "%d", dev.trivet.local: /records}
-            volumes: ["%s"]
-            networks: [%s]
-            stop_signal: %s
-            deploy:
-              replicas: %d
-              endpoint_mode: dnsrr
-              restart_policy: {condition: any, delay: 1s}
-              update_config: {parallelism: %d, failure_action: %s, order: %s}
-              placement: {%s}
-              resources: {limits: {memory: %s}}
-        networks: {%s: {external: true}}
-        volumes: {data: {driver: trivet, name: "%s", driver_opts: {%s}}}
-        """
+    version: "3.8"
+    services:
+      app:
+        image: %s
+        entrypoint: [sh, /records/%s]
+        environment: {APP: %s, VERSION: "%d", BROKEN: "%s", SLOT: "%s", POSTGRES_PASSWORD: example, PGDATA: %s/pgdata}
+        labels: {%s: "%d", dev.trivet.local: /records}
+        volumes: ["%s"]
+        networks: [%s]
+        stop_signal: %s
+        deploy:
+          replicas: %d
+          endpoint_mode: dnsrr
+          restart_policy: {condition: any, delay: 1s}
+          update_config: {parallelism: %d, failure_action: %s, order: %s}
+          placement: {%s}
+          resources: {limits: {memory: %s}}
+    networks: {%s: {external: true}}
+    volumes: {data: {driver: trivet, name: "%s", driver_opts: {%s}}}
+    """
         .formatted(
             image,
             app.isDatabase() ? "database" : app == App.SLOTS ? "slot" : "server",

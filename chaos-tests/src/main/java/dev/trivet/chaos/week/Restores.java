@@ -156,10 +156,9 @@ final class Restores {
   Optional<String> inContainer(App app, String command) {
     return observer.running(app.service()).stream()
         .findFirst()
-        .map(
-            container ->
-                lab.attempt(
-                    container.server(), "timeout 60 docker exec " + container.id() + " " + command))
+        .map(container ->
+            lab.attempt(
+                container.server(), "timeout 60 docker exec " + container.id() + " " + command))
         .filter(Lab.Ended::isOk)
         .map(Lab.Ended::output);
   }

@@ -38,13 +38,12 @@ final class StatusWatch implements AutoCloseable {
   void start() {
     Thread.ofVirtual()
         .name("status-watch")
-        .start(
-            () -> {
-              while (!isClosed) {
-                Stream.of(App.values()).forEach(this::checkOutage);
-                Lab.pause(Duration.ofSeconds(3));
-              }
-            });
+        .start(() -> {
+          while (!isClosed) {
+            Stream.of(App.values()).forEach(this::checkOutage);
+            Lab.pause(Duration.ofSeconds(3));
+          }
+        });
   }
 
   private long silentSince(App app) {

@@ -109,15 +109,14 @@ public final class Week {
     for (App app : List.of(App.DB, App.SPARED)) {
       // A new database may take longer than the limit of a week.
       new Convergence(lab, observer, records, Duration.ofMinutes(10))
-          .await(
-              () ->
-                  restores
-                          .inContainer(
-                              app,
-                              "psql -U postgres -c 'create table if not exists elements (name text)'")
-                          .isPresent()
-                      ? List.of()
-                      : List.of(app.service() + " does not start"));
+          .await(() ->
+              restores
+                      .inContainer(
+                          app,
+                          "psql -U postgres -c 'create table if not exists elements (name text)'")
+                      .isPresent()
+                  ? List.of()
+                  : List.of(app.service() + " does not start"));
     }
     settle();
   }
@@ -164,15 +163,13 @@ public final class Week {
     lab.comment("wait until everything has settled");
     // Swarm and the observer need a moment to show the step's first effects.
     long since = lab.now() + 3_000;
-    convergence.await(
-        () -> {
-          List<String> problems =
-              new ArrayList<>(convergence.appProblems(operator, provider, since));
-          if (!provider.hasFault() && problems.isEmpty()) {
-            problems.addAll(convergence.serverProblems());
-          }
-          return problems;
-        });
+    convergence.await(() -> {
+      List<String> problems = new ArrayList<>(convergence.appProblems(operator, provider, since));
+      if (!provider.hasFault() && problems.isEmpty()) {
+        problems.addAll(convergence.serverProblems());
+      }
+      return problems;
+    });
     settlements++;
     if (provider.hasFault()) {
       return;

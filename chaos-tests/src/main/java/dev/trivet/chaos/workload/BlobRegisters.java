@@ -64,11 +64,10 @@ final class BlobRegisters implements RegisterStore {
               Precondition.newBuilder().setVersionIs(versions.getOrDefault(expected, 0L)).build());
       case RegisterCall.Delete(String key) -> {
         Optional<Boolean> deleted =
-            found(
-                () -> {
-                  client.blobs().delete(BUCKET, key);
-                  return true;
-                });
+            found(() -> {
+              client.blobs().delete(BUCKET, key);
+              return true;
+            });
         yield new RegisterResponse.Deleted(deleted.isPresent(), 0);
       }
     };

@@ -45,12 +45,11 @@ final class Watcher implements AutoCloseable {
     var _ =
         watch
             .ended()
-            .whenComplete(
-                (_, thrown) -> {
-                  if (thrown != null) {
-                    ended(log, thrown.getCause() == null ? thrown : thrown.getCause());
-                  }
-                });
+            .whenComplete((_, thrown) -> {
+              if (thrown != null) {
+                ended(log, thrown.getCause() == null ? thrown : thrown.getCause());
+              }
+            });
   }
 
   private synchronized void ended(WatchLog log, Throwable thrown) {

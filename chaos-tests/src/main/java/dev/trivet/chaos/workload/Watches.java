@@ -105,15 +105,12 @@ public final class Watches extends RecordedWorkload<Write, Written> {
   private Written ask(TrivetClient client, Write write) {
     RequestOp[] operations =
         write.changes().stream()
-            .map(
-                change ->
-                    switch (change) {
-                      case Change.Put(String key, String value) ->
-                          Operations.put(
-                              ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
-                      case Change.Delete(String key) ->
-                          Operations.delete(ByteString.copyFromUtf8(key));
-                    })
+            .map(change ->
+                switch (change) {
+                  case Change.Put(String key, String value) ->
+                      Operations.put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
+                  case Change.Delete(String key) -> Operations.delete(ByteString.copyFromUtf8(key));
+                })
             .toArray(RequestOp[]::new);
     TxnResponse done = client.keys().txn().then(operations).commit();
     List<Change> made = new ArrayList<>();

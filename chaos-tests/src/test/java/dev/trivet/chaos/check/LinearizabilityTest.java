@@ -197,10 +197,9 @@ final class LinearizabilityTest {
     List<Operation<RegisterCall, RegisterResponse>> changed = new ArrayList<>(history);
     var read =
         history.stream()
-            .filter(
-                operation ->
-                    operation.result() instanceof Result.Answered<RegisterResponse>(var answer)
-                        && answer instanceof Value)
+            .filter(operation ->
+                operation.result() instanceof Result.Answered<RegisterResponse>(var answer)
+                    && answer instanceof Value)
             .skip(history.size() / 6)
             .findFirst()
             .orElseThrow();

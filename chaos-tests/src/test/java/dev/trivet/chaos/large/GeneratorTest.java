@@ -67,10 +67,8 @@ final class GeneratorTest {
       double liveBytes = (double) client.overwrite();
 
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(client.metric("trivet_cleaner_moved_bytes_total"))
-                      .isEqualTo(liveBytes));
+          .untilAsserted(() ->
+              assertThat(client.metric("trivet_cleaner_moved_bytes_total")).isEqualTo(liveBytes));
 
       client.checkFiles(DataSet.volume(0));
       var scrub = ScrubGrpc.newBlockingStub(client.trivet().channel());

@@ -216,14 +216,10 @@ final class JournalBugsTest {
   private static void assertFound(Scenario scenario, Invariant invariant, Edit... edits) {
     ClassLoader loader = new EditedClasses(List.of(edits));
 
-    assertThatThrownBy(
-            () ->
-                ((Runnable)
-                        loader
-                            .loadClass(Scenario.class.getName())
-                            .getField(scenario.name())
-                            .get(null))
-                    .run())
+    assertThatThrownBy(() ->
+            ((Runnable)
+                    loader.loadClass(Scenario.class.getName()).getField(scenario.name()).get(null))
+                .run())
         .hasMessageStartingWith(invariant + " is violated")
         .hasMessageContaining("after:\n  ");
   }

@@ -44,11 +44,10 @@ final class HtmlReportTest {
 
     assertThat(html).doesNotContain("http:", "https:", "url(", "@import", "<script");
     assertThat(elements(page))
-        .noneMatch(
-            element ->
-                element.hasAttribute("src")
-                    || element.hasAttribute("href")
-                    || element.hasAttribute("xlink:href"));
+        .noneMatch(element ->
+            element.hasAttribute("src")
+                || element.hasAttribute("href")
+                || element.hasAttribute("xlink:href"));
   }
 
   @Test

@@ -117,18 +117,17 @@ public final class Run {
   private Thread start(String name, Actor actor) {
     return Thread.ofPlatform()
         .name(name)
-        .start(
-            () -> {
-              try {
-                actor.act();
-              } catch (InterruptedException e) {
-                throw new AssertionError(e);
-              } catch (TrivetException e) {
-                // Stopping the timers fails the calls that are not part of the deadlock.
-                if (!isStuck) {
-                  throw e;
-                }
-              }
-            });
+        .start(() -> {
+          try {
+            actor.act();
+          } catch (InterruptedException e) {
+            throw new AssertionError(e);
+          } catch (TrivetException e) {
+            // Stopping the timers fails the calls that are not part of the deadlock.
+            if (!isStuck) {
+              throw e;
+            }
+          }
+        });
   }
 }

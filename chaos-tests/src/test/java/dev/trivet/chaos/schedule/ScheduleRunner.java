@@ -75,11 +75,10 @@ final class ScheduleRunner implements TestStatusObserver {
 
   private Configuration configuration(Path report) {
     LambdaExecutor executor =
-        new LambdaExecutor(
-            () -> {
-              scenario.play(run);
-              return Unit.INSTANCE;
-            });
+        new LambdaExecutor(() -> {
+          scenario.play(run);
+          return Unit.INSTANCE;
+        });
     return new Configuration(
         new ExecutionInfo(
             executor,
@@ -118,18 +117,17 @@ final class ScheduleRunner implements TestStatusObserver {
   static String stacks() {
     Map<Long, String> byId = new TreeMap<>();
     Thread.getAllStackTraces()
-        .forEach(
-            (thread, frames) -> {
-              String stack =
-                  Arrays.stream(frames)
-                      .filter(frame -> frame.getClassName().startsWith("dev.trivet."))
-                      .filter(frame -> !frame.getClassName().contains("$$Lambda"))
-                      .map(frame -> "\n\tat " + frame)
-                      .collect(Collectors.joining());
-              if (!stack.isEmpty()) {
-                byId.put(thread.threadId(), thread.getName() + stack);
-              }
-            });
+        .forEach((thread, frames) -> {
+          String stack =
+              Arrays.stream(frames)
+                  .filter(frame -> frame.getClassName().startsWith("dev.trivet."))
+                  .filter(frame -> !frame.getClassName().contains("$$Lambda"))
+                  .map(frame -> "\n\tat " + frame)
+                  .collect(Collectors.joining());
+          if (!stack.isEmpty()) {
+            byId.put(thread.threadId(), thread.getName() + stack);
+          }
+        });
     return String.join("\n", byId.values());
   }
 

@@ -46,9 +46,8 @@ final class BankTest {
 
   private static boolean hasRead(Bank bank) {
     return bank.operations().stream()
-        .anyMatch(
-            operation ->
-                operation.result() instanceof Result.Answered<BankResponse>(BankResponse answer)
-                    && answer instanceof BankResponse.Balances);
+        .anyMatch(operation ->
+            operation.result() instanceof Result.Answered<BankResponse>(BankResponse answer)
+                && answer instanceof BankResponse.Balances);
   }
 }

@@ -23,10 +23,9 @@ final class LeasesTest {
       leases.start();
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  leases.operations().stream()
-                      .anyMatch(operation -> operation.call() instanceof LeaseCall.Attach));
+          .until(() ->
+              leases.operations().stream()
+                  .anyMatch(operation -> operation.call() instanceof LeaseCall.Attach));
       leases.stop();
 
       judgements = leases.judge();

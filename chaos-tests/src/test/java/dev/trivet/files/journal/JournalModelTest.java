@@ -41,10 +41,9 @@ final class JournalModelTest {
             .toList();
 
     Seeds.take(SEEDS)
-        .forEach(
-            seed ->
-                new Explorer(seed % 2 == 0 ? 3 : 1 + Math.floorMod(seed, 5), events)
-                    .walk(seed, WALK_STEPS));
+        .forEach(seed ->
+            new Explorer(seed % 2 == 0 ? 3 : 1 + Math.floorMod(seed, 5), events)
+                .walk(seed, WALK_STEPS));
   }
 
   private static int limitOf(Event event) {

@@ -62,10 +62,9 @@ final class MergedEntriesTest {
     Payload page = new Payload(List.of(new FileRange(0, ByteBuffer.allocate(8192))));
     MergedEntries merged =
         new MergedEntries(
-            Stream.generate(
-                    () ->
-                        new JournalEntry(
-                            List.of(write), page, (_, result) -> reported.add(result), null))
+            Stream.generate(() ->
+                    new JournalEntry(
+                        List.of(write), page, (_, result) -> reported.add(result), null))
                 .limit(3)
                 .toList());
     OperationResult stored =

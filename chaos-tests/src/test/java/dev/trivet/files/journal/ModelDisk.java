@@ -115,12 +115,11 @@ final class ModelDisk implements Segments {
   }
 
   void tearUnsynced() {
-    cached.forEach(
-        (address, block) -> {
-          ByteBuffer torn =
-              ByteBuffer.allocate(block.bytes().limit()).put(0, block.bytes(), 0, TORN_BYTES);
-          synced.put(address, new Block(Range.NONE, torn));
-        });
+    cached.forEach((address, block) -> {
+      ByteBuffer torn =
+          ByteBuffer.allocate(block.bytes().limit()).put(0, block.bytes(), 0, TORN_BYTES);
+      synced.put(address, new Block(Range.NONE, torn));
+    });
     cached.clear();
   }
 

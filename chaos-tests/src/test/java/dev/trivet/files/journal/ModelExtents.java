@@ -101,12 +101,11 @@ final class ModelExtents {
   /** The node takes ages from its own store, and looks for references after a read barrier. */
   private void sweep(ModelNode node) {
     long expiredBefore = node.view().read(ExtentGarbageCollector::uploadsExpiredBefore);
-    beganMillis.forEach(
-        (id, began) -> {
-          if (began < expiredBefore && !isReferenced(id)) {
-            unlinked.add(id);
-          }
-        });
+    beganMillis.forEach((id, began) -> {
+      if (began < expiredBefore && !isReferenced(id)) {
+        unlinked.add(id);
+      }
+    });
   }
 
   private void beginMove() {
@@ -136,15 +135,14 @@ final class ModelExtents {
     Invariant.NAMED_EXTENT_IS_KEPT.require(
         unlinked.stream().noneMatch(this::isReferenced), "a file has an unlinked extent");
     JournalRecord journal = model.head().unclosed();
-    sentIn.forEach(
-        (id, epoch) -> {
-          if (journal != null && journal.getEpoch() == epoch && !isReferenced(id)) {
-            Invariant.NAMED_EXTENT_IS_KEPT.require(
-                !unlinked.contains(id), "an entry's extent is unlinked");
-            Invariant.NAMED_EXTENT_IS_KEPT.require(
-                model.head().read(rows -> Layout.accepts(rows, id)), "an entry's extent is fenced");
-          }
-        });
+    sentIn.forEach((id, epoch) -> {
+      if (journal != null && journal.getEpoch() == epoch && !isReferenced(id)) {
+        Invariant.NAMED_EXTENT_IS_KEPT.require(
+            !unlinked.contains(id), "an entry's extent is unlinked");
+        Invariant.NAMED_EXTENT_IS_KEPT.require(
+            model.head().read(rows -> Layout.accepts(rows, id)), "an entry's extent is fenced");
+      }
+    });
   }
 
   void describe(List<Object> state) {

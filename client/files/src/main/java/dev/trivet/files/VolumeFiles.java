@@ -337,11 +337,10 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
 
   @Override
   public @Nullable Attributes peek(long directory, DirectoryName listed) {
-    return cache.<@Nullable Attributes>run(
-        () -> {
-          Inode inode = cache.peek(cache.reference(directory), listed);
-          return inode == null ? null : inode.visibleAttributes();
-        });
+    return cache.<@Nullable Attributes>run(() -> {
+      Inode inode = cache.peek(cache.reference(directory), listed);
+      return inode == null ? null : inode.visibleAttributes();
+    });
   }
 
   @Override

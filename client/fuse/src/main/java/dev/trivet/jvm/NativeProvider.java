@@ -28,10 +28,9 @@ final class NativeProvider extends Provider {
   NativeProvider() {
     super(NAME, "1", "Ciphers, digests and signatures of Conscrypt");
     Provider conscrypt = Conscrypt.newProvider();
-    ALGORITHMS.forEach(
-        (type, algorithms) ->
-            algorithms.forEach(
-                name -> putService(new Delegate(this, conscrypt.getService(type, name)))));
+    ALGORITHMS.forEach((type, algorithms) ->
+        algorithms.forEach(
+            name -> putService(new Delegate(this, conscrypt.getService(type, name)))));
   }
 
   private static final class Delegate extends Service {

@@ -12,14 +12,13 @@ final class MountMain {
 
   public static void main(String[] arguments) {
     NativeCrypto.install();
-    ParentLink.run(
-        order ->
-            LocalMount.open(
-                ChildMountConfig.connect(order.getClient()),
-                order.getVolume(),
-                Path.of(order.getMountpoint()),
-                order.getHolder(),
-                WriteBudget.ofHeap(),
-                new MountOptions(order.getIsReadOnly(), order.getAllowsSuid())));
+    ParentLink.run(order ->
+        LocalMount.open(
+            ChildMountConfig.connect(order.getClient()),
+            order.getVolume(),
+            Path.of(order.getMountpoint()),
+            order.getHolder(),
+            WriteBudget.ofHeap(),
+            new MountOptions(order.getIsReadOnly(), order.getAllowsSuid())));
   }
 }

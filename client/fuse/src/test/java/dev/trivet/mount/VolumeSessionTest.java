@@ -80,12 +80,11 @@ final class VolumeSessionTest {
       now.addAndGet(Duration.ofMinutes(5).toNanos());
 
       boolean isCertain =
-          session.awaitCertain(
-              () -> {
-                polls.incrementAndGet();
-                now.addAndGet(Duration.ofMinutes(2).toNanos());
-                return session.renewNow();
-              });
+          session.awaitCertain(() -> {
+            polls.incrementAndGet();
+            now.addAndGet(Duration.ofMinutes(2).toNanos());
+            return session.renewNow();
+          });
 
       assertThat(isCertain).isFalse();
       assertThat(polls).as("rejections before the call failed").hasValueGreaterThan(1);

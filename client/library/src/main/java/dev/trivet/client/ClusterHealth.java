@@ -57,9 +57,8 @@ public final class ClusterHealth {
     return member.getRole().equals("LEARNER")
         && layout.getMembersList().stream()
             .filter(share -> share.getMember().getName().equals(member.getName()))
-            .anyMatch(
-                share ->
-                    share.getIsDrained()
-                        || (share.getMember().getIsAway() && share.getPartitions() == 0));
+            .anyMatch(share ->
+                share.getIsDrained()
+                    || (share.getMember().getIsAway() && share.getPartitions() == 0));
   }
 }

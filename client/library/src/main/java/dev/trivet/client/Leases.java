@@ -74,19 +74,18 @@ public final class Leases implements AutoCloseable {
     }
     return attempts
         .startWrite(LeaseGrpc.getLeaseGrantMethod(), request)
-        .exceptionally(
-            second -> {
-              TrivetException secondError = Blocking.errorOf(second);
-              if (secondError.code() == ErrorCode.LEASE_EXISTS) {
-                return LeaseGrantResponse.newBuilder()
-                    .setID(request.getID())
-                    .setTTL(request.getTTL())
-                    .build();
-              }
-              // "Not applied" holds only for the second attempt.
-              throw new CompletionException(
-                  RetryPolicy.isPassing(secondError.code()) ? error : secondError);
-            });
+        .exceptionally(second -> {
+          TrivetException secondError = Blocking.errorOf(second);
+          if (secondError.code() == ErrorCode.LEASE_EXISTS) {
+            return LeaseGrantResponse.newBuilder()
+                .setID(request.getID())
+                .setTTL(request.getTTL())
+                .build();
+          }
+          // "Not applied" holds only for the second attempt.
+          throw new CompletionException(
+              RetryPolicy.isPassing(secondError.code()) ? error : secondError);
+        });
   }
 
   /** Revokes a lease and deletes its keys. Fails with LEASE_NOT_FOUND if it does not exist. */

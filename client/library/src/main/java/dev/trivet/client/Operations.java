@@ -52,9 +52,8 @@ public final class Operations {
 
   private static boolean isReadOnly(List<RequestOp> operations) {
     return operations.stream()
-        .allMatch(
-            operation ->
-                operation.hasRequestRange()
-                    || (operation.hasRequestTxn() && isReadOnly(operation.getRequestTxn())));
+        .allMatch(operation ->
+            operation.hasRequestRange()
+                || (operation.hasRequestTxn() && isReadOnly(operation.getRequestTxn())));
   }
 }

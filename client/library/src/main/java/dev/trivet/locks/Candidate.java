@@ -38,11 +38,10 @@ final class Candidate {
     var unused =
         candidate
             .lease
-            .thenCompose(
-                kept ->
-                    QueueEntry.take(client, name, value, kept)
-                        .thenCompose(queueEntry -> queueEntry.awaitTurn(kept, limit))
-                        .thenApply(queueEntry -> new Held(queueEntry, kept)))
+            .thenCompose(kept ->
+                QueueEntry.take(client, name, value, kept)
+                    .thenCompose(queueEntry -> queueEntry.awaitTurn(kept, limit))
+                    .thenApply(queueEntry -> new Held(queueEntry, kept)))
             .whenComplete(candidate::decide);
     return candidate;
   }
@@ -72,12 +71,11 @@ final class Candidate {
   <T> CompletableFuture<T> turn(Function<Held, T> face) {
     CompletableFuture<T> response = turn.thenApply(face);
     var unused =
-        response.whenComplete(
-            (ignored, ignoredFailure) -> {
-              if (response.isCancelled()) {
-                var unusedRevoke = leave();
-              }
-            });
+        response.whenComplete((ignored, ignoredFailure) -> {
+          if (response.isCancelled()) {
+            var unusedRevoke = leave();
+          }
+        });
     return response;
   }
 

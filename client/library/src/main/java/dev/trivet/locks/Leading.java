@@ -72,12 +72,11 @@ public final class Leading implements AutoCloseable {
         .when(guard())
         .then(Operations.put(put))
         .commitAsync()
-        .thenAccept(
-            done -> {
-              if (!done.getSucceeded()) {
-                throw ErrorCode.LEASE_NOT_FOUND.exception("this client is no longer the leader");
-              }
-            });
+        .thenAccept(done -> {
+          if (!done.getSucceeded()) {
+            throw ErrorCode.LEASE_NOT_FOUND.exception("this client is no longer the leader");
+          }
+        });
   }
 
   /** Like {@link #proclaimAsync(ByteString)}, for UTF-8 text. */

@@ -93,13 +93,12 @@ final class QueueEntry {
         .keys()
         .async()
         .range(lastBefore)
-        .thenCompose(
-            before ->
-                before.getKvsCount() == 0
-                    ? requireKept(lease)
-                    : awaitDeletion(
-                            before.getKvs(0), before.getHeader().getRevision() + 1, lease, endNanos)
-                        .thenCompose(ignored -> awaitTurn(lease, endNanos)));
+        .thenCompose(before ->
+            before.getKvsCount() == 0
+                ? requireKept(lease)
+                : awaitDeletion(
+                        before.getKvs(0), before.getHeader().getRevision() + 1, lease, endNanos)
+                    .thenCompose(ignored -> awaitTurn(lease, endNanos)));
   }
 
   private CompletableFuture<QueueEntry> requireKept(KeptLease lease) {
@@ -107,14 +106,13 @@ final class QueueEntry {
         .keys()
         .async()
         .get(key)
-        .thenApply(
-            now -> {
-              boolean isThere = now.filter(it -> it.getCreateRevision() == revision).isPresent();
-              if (!isThere || !lease.isAlive()) {
-                throw lost();
-              }
-              return this;
-            });
+        .thenApply(now -> {
+          boolean isThere = now.filter(it -> it.getCreateRevision() == revision).isPresent();
+          if (!isThere || !lease.isAlive()) {
+            throw lost();
+          }
+          return this;
+        });
   }
 
   private CompletableFuture<Void> awaitDeletion(
@@ -133,18 +131,17 @@ final class QueueEntry {
     CompletableFuture<Object> first = CompletableFuture.anyOf(gone, watch.ended(), lease.lost());
     BackgroundThreads.onTimeout(
         first, Duration.ofNanos(left), () -> first.completeExceptionally(new TimeoutException()));
-    return first.handle(
-        (ignored, failure) -> {
-          watch.close();
-          if (!lease.isAlive()) {
-            throw lost();
-          }
-          // After a compaction, events may have been missed, so the caller checks again.
-          if (failure != null && Blocking.errorOf(failure).code() != ErrorCode.COMPACTED) {
-            throw new CompletionException(failure);
-          }
-          return null;
-        });
+    return first.handle((ignored, failure) -> {
+      watch.close();
+      if (!lease.isAlive()) {
+        throw lost();
+      }
+      // After a compaction, events may have been missed, so the caller checks again.
+      if (failure != null && Blocking.errorOf(failure).code() != ErrorCode.COMPACTED) {
+        throw new CompletionException(failure);
+      }
+      return null;
+    });
   }
 
   private static TrivetException lost() {

@@ -48,10 +48,8 @@ final class ListingTest {
     }
     List<KeyValue> rest =
         KEYS.stream()
-            .filter(
-                key ->
-                    ByteString.unsignedLexicographicalComparator().compare(key, request.getKey())
-                        >= 0)
+            .filter(key ->
+                ByteString.unsignedLexicographicalComparator().compare(key, request.getKey()) >= 0)
             .map(key -> KeyValue.newBuilder().setKey(key).build())
             .toList();
     return RangeResponse.newBuilder()

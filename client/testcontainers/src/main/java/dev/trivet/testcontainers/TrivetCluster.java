@@ -249,10 +249,9 @@ public final class TrivetCluster implements Startable {
     return containers().stream()
         .filter(node -> node.name().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "no node is named '" + name + "'; the nodes are " + getNodes()));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "no node is named '" + name + "'; the nodes are " + getNodes()));
   }
 
   private <T> List<T> each(Function<NodeContainer, T> property) {

@@ -83,11 +83,10 @@ final class EtcdctlIT {
       // The watcher is there once it has seen a first event.
       await()
           .atMost(ApiCluster.PATIENCE)
-          .until(
-              () -> {
-                leader.run("put", "ctl/w/begin", "x");
-                return textOf(printed).contains("ctl/w/begin");
-              });
+          .until(() -> {
+            leader.run("put", "ctl/w/begin", "x");
+            return textOf(printed).contains("ctl/w/begin");
+          });
 
       leader.run("put", "ctl/w/a", "1");
       other.run("put", "ctl/w/a", "2");
@@ -95,13 +94,12 @@ final class EtcdctlIT {
 
       await()
           .atMost(ApiCluster.PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(textOf(printed))
-                      .containsSubsequence(
-                          "PUT\nctl/w/a\n1\n",
-                          "PUT\nctl/w/a\n1\nctl/w/a\n2\n",
-                          "DELETE\nctl/w/a\n2\nctl/w/a\n\n"));
+          .untilAsserted(() ->
+              assertThat(textOf(printed))
+                  .containsSubsequence(
+                      "PUT\nctl/w/a\n1\n",
+                      "PUT\nctl/w/a\n1\nctl/w/a\n2\n",
+                      "DELETE\nctl/w/a\n2\nctl/w/a\n\n"));
       watch.destroy();
       reader.join();
     } finally {
@@ -150,12 +148,11 @@ final class EtcdctlIT {
     process
         .inputReader()
         .lines()
-        .forEach(
-            line -> {
-              synchronized (into) {
-                into.append(line).append('\n');
-              }
-            });
+        .forEach(line -> {
+          synchronized (into) {
+            into.append(line).append('\n');
+          }
+        });
   }
 
   private static String textOf(StringBuilder printed) {

@@ -56,14 +56,13 @@ final class AppBenchIT {
     List<ProcessHandle> childrenBefore = ProcessHandle.current().descendants().toList();
 
     // The warm-up runs every row on the intact files, and would report a wrong response.
-    run(
-        row -> {
-          if (rows.isEmpty()) {
-            assertThat(phpNetworks()).isNotEmpty().doesNotContain(network(ProcessHandle.current()));
-            damageEveryProgram();
-          }
-          rows.put(row.getRow(), row);
-        });
+    run(row -> {
+      if (rows.isEmpty()) {
+        assertThat(phpNetworks()).isNotEmpty().doesNotContain(network(ProcessHandle.current()));
+        damageEveryProgram();
+      }
+      rows.put(row.getRow(), row);
+    });
 
     assertThat(rows).hasSize(10);
     AppBenchRow intact = requireNonNull(rows.get("wiki-idle-view"));
@@ -79,12 +78,11 @@ final class AppBenchIT {
             "wordpress-page", "This is the text of post",
             "wordpress-upload", "is damaged or incomplete",
             "wordpress-plugin", "in [readme.txt]")
-        .forEach(
-            (name, problem) -> {
-              AppBenchRow row = requireNonNull(rows.get(name));
-              assertThat(row.getFirstProblem()).as(name).contains(problem);
-              assertThat(row.getValue()).as(name).isZero();
-            });
+        .forEach((name, problem) -> {
+          AppBenchRow row = requireNonNull(rows.get(name));
+          assertThat(row.getFirstProblem()).as(name).contains(problem);
+          assertThat(row.getValue()).as(name).isZero();
+        });
     assertThat(directory).isEmptyDirectory();
     assertThat(ProcessHandle.current().descendants()).isSubsetOf(childrenBefore);
   }

@@ -84,10 +84,9 @@ final class ChurnBenchIT {
     try (TrivetClient client = TrivetClient.connect(List.of(etcd.endpoint()))) {
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
-          .until(
-              () ->
-                  client.keys().prefix(Pods.PREFIX, 0).getKvsList().stream()
-                      .anyMatch(object -> object.getVersion() > 1));
+          .until(() ->
+              client.keys().prefix(Pods.PREFIX, 0).getKvsList().stream()
+                  .anyMatch(object -> object.getVersion() > 1));
       // All objects were created. From now on etcd refuses whatever comes.
       var _ =
           MaintenanceGrpc.newBlockingStub(client.channel())
@@ -105,14 +104,13 @@ final class ChurnBenchIT {
   }
 
   private static CompletableFuture<ChurnVerdict> start(ChurnLoad load) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return ChurnBench.run(load, Access.OPEN, _ -> {});
-          } catch (InterruptedException e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    return CompletableFuture.supplyAsync(() -> {
+      try {
+        return ChurnBench.run(load, Access.OPEN, _ -> {});
+      } catch (InterruptedException e) {
+        throw new IllegalStateException(e);
+      }
+    });
   }
 
   private ChurnLoad load(int objects) {

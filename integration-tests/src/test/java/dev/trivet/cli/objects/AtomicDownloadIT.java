@@ -34,14 +34,13 @@ final class AtomicDownloadIT {
     assertThat(new ProcessBuilder("mkfifo", pipe.toString()).inheritIO().start().waitFor())
         .isZero();
     CompletableFuture<byte[]> read =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try (InputStream in = Files.newInputStream(pipe)) {
-                return in.readAllBytes();
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try (InputStream in = Files.newInputStream(pipe)) {
+            return in.readAllBytes();
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
 
     write(pipe);
 
@@ -150,14 +149,13 @@ final class AtomicDownloadIT {
   void whatBreaksOffLeavesTheOldFileAlone() throws IOException {
     Path old = Files.writeString(folder.resolve("old"), "old");
 
-    assertThatThrownBy(
-            () ->
-                AtomicDownload.into(
-                    old,
-                    out -> {
-                      out.write(BYTES);
-                      throw new IOException("broke off");
-                    }))
+    assertThatThrownBy(() ->
+            AtomicDownload.into(
+                old,
+                out -> {
+                  out.write(BYTES);
+                  throw new IOException("broke off");
+                }))
         .hasMessage("broke off");
 
     assertThat(old).hasContent("old");

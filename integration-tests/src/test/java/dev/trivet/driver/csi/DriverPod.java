@@ -39,11 +39,10 @@ record DriverPod(Process process, Path log) implements AutoCloseable {
   /** Waits until so many drivers have begun to serve in this pod. */
   void awaitStarts(int count) {
     await()
-        .untilAsserted(
-            () ->
-                assertThat(log)
-                    .content()
-                    .containsPattern("(?s)(serving volumes at .*){" + count + "}"));
+        .untilAsserted(() ->
+            assertThat(log)
+                .content()
+                .containsPattern("(?s)(serving volumes at .*){" + count + "}"));
   }
 
   List<ProcessHandle> drivers() {

@@ -68,10 +68,10 @@ final class SparesIT {
     var _ =
         shell(
             """
-        trivet volume-plugin --keeper >keeper.log 2>&1 &
-        mkdir image/data image/more
-        tar -C image -c . | docker import -c 'ENV PATH=/bin' - app
-        """);
+            trivet volume-plugin --keeper >keeper.log 2>&1 &
+            mkdir image/data image/more
+            tar -C image -c . | docker import -c 'ENV PATH=/bin' - app
+            """);
   }
 
   @AfterAll
@@ -91,11 +91,11 @@ final class SparesIT {
     var _ =
         shell(
             """
-        docker service rm s_tool || true
-        docker stack rm s
-        within '! docker network inspect s_default && [[ -z $(docker ps -aqf name=s_) ]]'
-        within "docker volume inspect -f '{{.Status.mounted}}' s_data | grep -x nowhere"
-        """);
+            docker service rm s_tool || true
+            docker stack rm s
+            within '! docker network inspect s_default && [[ -z $(docker ps -aqf name=s_) ]]'
+            within "docker volume inspect -f '{{.Status.mounted}}' s_data | grep -x nowhere"
+            """);
   }
 
   @Test
@@ -117,13 +117,13 @@ final class SparesIT {
     var _ =
         shell(
             """
-        deploy 1; settle 1
-        docker ps -aq | xargs timeout 40 docker inspect || (($? != 124))
-        timeout 40 docker container prune -f
-        timeout 40 docker service logs s_db
-        timeout 40 sh -c 'df -a; ls -lR /var/lib/docker-plugins/trivet'
-        timeout 40 docker run --rm --network none --mount volume-driver=trivet,src=other,dst=/other app sh -c 'echo >/other/file'
-        """);
+            deploy 1; settle 1
+            docker ps -aq | xargs timeout 40 docker inspect || (($? != 124))
+            timeout 40 docker container prune -f
+            timeout 40 docker service logs s_db
+            timeout 40 sh -c 'df -a; ls -lR /var/lib/docker-plugins/trivet'
+            timeout 40 docker run --rm --network none --mount volume-driver=trivet,src=other,dst=/other app sh -c 'echo >/other/file'
+            """);
     assertThat(shell("docker run --rm --network none -v s_data:/data app sleep 0 || true"))
         .contains("only one container");
     assertThat(

@@ -167,10 +167,9 @@ final class VolumeCopyTest {
           var _ = mirror.copy(false);
         }
         await()
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> mirror.copy(true))
-                        .hasMessageContaining("stop whatever writes"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> mirror.copy(true))
+                    .hasMessageContaining("stop whatever writes"));
 
         Files.createFile(directory.resolve("stop"));
         var _ = writer.awaitExit();

@@ -53,10 +53,9 @@ final class InstallerStepsIT {
   @Test
   void liveRestoreIsRejectedBeforeThereIsASwarm() throws Exception {
     try (SwarmSession session = start("--live-restore")) {
-      assertThatThrownBy(
-              () ->
-                  ServerPlan.check(
-                      session, Deployment.EMPTY, List.of(SERVER.address()), image(session), 9000))
+      assertThatThrownBy(() ->
+              ServerPlan.check(
+                  session, Deployment.EMPTY, List.of(SERVER.address()), image(session), 9000))
           .hasMessageStartingWith("n1 uses live-restore");
       assertThat(session.hasSwarm()).isFalse();
     }
@@ -212,18 +211,18 @@ final class InstallerStepsIT {
       String output =
           shell(
               """
-    export XDG_CACHE_HOME=$PWD/cache PATH=$PWD/image/trivet/deploy/host:$PATH A=old
-    trivet default
-    echo 'echo new "$1"' >image/trivet/entrypoint
-    docker build -q -t trivet:0.2 image >&2
-    docker create -l com.docker.swarm.service.name=trivet-driver_agent trivet:0.2 >&2
-    docker create $IMAGE >&2
-    trivet deployed
-    TRIVET_IMAGE=$IMAGE trivet named
-    TRIVET_IMAGE=absent trivet named || echo rejected
-    "$LAB" kill-node 1
-    trivet down
-    """);
+              export XDG_CACHE_HOME=$PWD/cache PATH=$PWD/image/trivet/deploy/host:$PATH A=old
+              trivet default
+              echo 'echo new "$1"' >image/trivet/entrypoint
+              docker build -q -t trivet:0.2 image >&2
+              docker create -l com.docker.swarm.service.name=trivet-driver_agent trivet:0.2 >&2
+              docker create $IMAGE >&2
+              trivet deployed
+              TRIVET_IMAGE=$IMAGE trivet named
+              TRIVET_IMAGE=absent trivet named || echo rejected
+              "$LAB" kill-node 1
+              trivet down
+              """);
 
       assertThat(output.lines())
           .containsExactly("old default", "new deployed", "old named", "rejected", "new down");
@@ -236,19 +235,19 @@ final class InstallerStepsIT {
       String output =
           shell(
               """
-          export XDG_CACHE_HOME=$PWD/cache PATH=${LAB%/*}/../../deploy/host:$PATH A=deployed
-          for version in 0.0.9 10.0.0; do
-            echo "echo $version" >image/trivet/entrypoint
-            echo "version=$version" >image/trivet/deploy/host/trivet
-            docker build -q -t trivet:$version image >&2
-          done
-          trivet swarm upgrade --no-finalize --image trivet:10.0.0
-          trivet --config file swarm upgrade --image=trivet:10.0.0
-          trivet swarm upgrade --image trivet:0.0.9
-          trivet swarm upgrade --image absent
-          trivet swarm install --image trivet:10.0.0
-          trivet
-          """);
+              export XDG_CACHE_HOME=$PWD/cache PATH=${LAB%/*}/../../deploy/host:$PATH A=deployed
+              for version in 0.0.9 10.0.0; do
+                echo "echo $version" >image/trivet/entrypoint
+                echo "version=$version" >image/trivet/deploy/host/trivet
+                docker build -q -t trivet:$version image >&2
+              done
+              trivet swarm upgrade --no-finalize --image trivet:10.0.0
+              trivet --config file swarm upgrade --image=trivet:10.0.0
+              trivet swarm upgrade --image trivet:0.0.9
+              trivet swarm upgrade --image absent
+              trivet swarm install --image trivet:10.0.0
+              trivet
+              """);
 
       assertThat(output.lines())
           .containsExactly(
@@ -270,11 +269,11 @@ final class InstallerStepsIT {
         assertThat(
                 shell(
                     """
-    export DOCKER_HOST=unix://$LAB_DIR/n%d/run/docker.sock
-    docker create --pull never %2$s >&2
-    docker image prune -af >&2
-    docker run --pull never --network none --entrypoint /bin/busybox %2$s echo runs
-    """
+                    export DOCKER_HOST=unix://$LAB_DIR/n%d/run/docker.sock
+                    docker create --pull never %2$s >&2
+                    docker image prune -af >&2
+                    docker run --pull never --network none --entrypoint /bin/busybox %2$s echo runs
+                    """
                         .formatted(number, image.reference())))
             .isEqualTo("runs");
       }
@@ -309,13 +308,13 @@ final class InstallerStepsIT {
     shell("LAB_DOCKERD_ARGS+=' " + daemonFlags + "' \"$LAB\" up --bare");
     shell(
         """
-    cp /bin/busybox image
-    mkdir -p image/trivet/deploy
-    cp -r "${LAB%/*}/../../deploy/host" image/trivet/deploy
-    touch image/trivet/class-path
-    echo 'echo "$A" "$1"' >image/trivet/entrypoint
-    docker build -q -t $IMAGE image
-    """);
+        cp /bin/busybox image
+        mkdir -p image/trivet/deploy
+        cp -r "${LAB%/*}/../../deploy/host" image/trivet/deploy
+        touch image/trivet/class-path
+        echo 'echo "$A" "$1"' >image/trivet/entrypoint
+        docker build -q -t $IMAGE image
+        """);
     SwarmSession session =
         new SwarmSession(
             new SwarmSession.Options(

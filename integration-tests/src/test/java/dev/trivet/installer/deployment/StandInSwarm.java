@@ -42,36 +42,36 @@ final class StandInSwarm {
     Thread.ofVirtual().start(this::forwardClients);
     shell(
         """
-      mkdir -p image/trivet/deploy stack
-      cp /bin/busybox image
-      cp -r "$ROOT/deploy/host" image/trivet/deploy
-      cat >image/trivet/entrypoint <<'END'
-      if [ "$1" = volume-agent ]; then
-        echo 'volume-agent: the driver runs and is announced'
-        trap exit TERM
-        /bin/busybox sleep 1d &
+        mkdir -p image/trivet/deploy stack
+        cp /bin/busybox image
+        cp -r "$ROOT/deploy/host" image/trivet/deploy
+        cat >image/trivet/entrypoint <<'END'
+        if [ "$1" = volume-agent ]; then
+          echo 'volume-agent: the driver runs and is announced'
+          trap exit TERM
+          /bin/busybox sleep 1d &
+          wait
+        fi
+        if [ "$1" = backup ] || [ "$1" = standby ]; then
+          echo "$1 finds no repository"
+          exit 4
+        fi
+        echo started >>/var/lib/trivet/log
+        trap '/bin/busybox sleep 1; echo stopped >>/var/lib/trivet/log; exit' TERM
+        /bin/busybox nc -ll -p 2379 -e /bin/busybox nc 10.69.0.254 %d &
         wait
-      fi
-      if [ "$1" = backup ] || [ "$1" = standby ]; then
-        echo "$1 finds no repository"
-        exit 4
-      fi
-      echo started >>/var/lib/trivet/log
-      trap '/bin/busybox sleep 1; echo stopped >>/var/lib/trivet/log; exit' TERM
-      /bin/busybox nc -ll -p 2379 -e /bin/busybox nc 10.69.0.254 %d &
-      wait
-      END
-      cat >image/Dockerfile <<'END'
-      FROM scratch
-      COPY busybox /bin/busybox
-      COPY trivet /opt/trivet
-      VOLUME /var/lib/trivet
-      ENTRYPOINT ["/bin/busybox", "sh", "/opt/trivet/entrypoint"]
-      END
-      DOCKER_BUILDKIT=0 docker build -q -t stand-in image
-      cp "$ROOT"/deploy/{*.yml,node.options} stack
-      sed -i 's/interval: 15s/interval: 2s/; s/"nc", .*]/"true"]/' stack/stack.yml
-      """
+        END
+        cat >image/Dockerfile <<'END'
+        FROM scratch
+        COPY busybox /bin/busybox
+        COPY trivet /opt/trivet
+        VOLUME /var/lib/trivet
+        ENTRYPOINT ["/bin/busybox", "sh", "/opt/trivet/entrypoint"]
+        END
+        DOCKER_BUILDKIT=0 docker build -q -t stand-in image
+        cp "$ROOT"/deploy/{*.yml,node.options} stack
+        sed -i 's/interval: 15s/interval: 2s/; s/"nc", .*]/"true"]/' stack/stack.yml
+        """
             .formatted(relay.getLocalPort()));
   }
 

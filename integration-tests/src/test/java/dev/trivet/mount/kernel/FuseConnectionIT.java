@@ -232,14 +232,13 @@ final class FuseConnectionIT {
     CompletableFuture<byte[]> read = new CompletableFuture<>();
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try {
-                read.complete(Files.readAllBytes(file));
-              } catch (IOException e) {
-                read.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            read.complete(Files.readAllBytes(file));
+          } catch (IOException e) {
+            read.completeExceptionally(e);
+          }
+        });
     return read;
   }
 }

@@ -377,12 +377,11 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     membership.waiting().forEach(member -> all.add(describe(member, "WAITING").build()));
     try (ReadView view = store.view()) {
       List<Long> alarms = SpaceAlarms.members(view);
-      all.replaceAll(
-          member ->
-              member.toBuilder()
-                  .setZone(Layout.zoneIn(view, member.getName()))
-                  .setHasSpaceAlarm(alarms.contains(member.getMemberId()))
-                  .build());
+      all.replaceAll(member ->
+          member.toBuilder()
+              .setZone(Layout.zoneIn(view, member.getName()))
+              .setHasSpaceAlarm(alarms.contains(member.getMemberId()))
+              .build());
       MemberReservations.all(view).forEach(place -> all.add(describe(place)));
     }
     return all;

@@ -209,11 +209,10 @@ public final class CopyGuard {
   private List<ExtentId> stillReferenced(List<ExtentId> ids) {
     try (ReadView view = store.view()) {
       return ids.stream()
-          .filter(
-              id -> {
-                ExtentRecord record = ObjectQueries.extent(view, id);
-                return record != null && record.getReferences() > 0;
-              })
+          .filter(id -> {
+            ExtentRecord record = ObjectQueries.extent(view, id);
+            return record != null && record.getReferences() > 0;
+          })
           .toList();
     }
   }

@@ -76,22 +76,21 @@ final class ExtentCensus {
                 .stat(request.build()));
       }
     }
-    calls.forEach(
-        (member, call) -> {
-          try {
-            record(member, call.get().getPresentList(), holders);
-          } catch (ExecutionException e) {
-            LOG.debug(
-                getMarker("ExtentCensus.did-not-report-which-extents-it-holds"),
-                "{} did not report which extents it holds",
-                member.name(),
-                e);
-            silent.add(member);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
-          }
-        });
+    calls.forEach((member, call) -> {
+      try {
+        record(member, call.get().getPresentList(), holders);
+      } catch (ExecutionException e) {
+        LOG.debug(
+            getMarker("ExtentCensus.did-not-report-which-extents-it-holds"),
+            "{} did not report which extents it holds",
+            member.name(),
+            e);
+        silent.add(member);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw ErrorCode.STOPPING.exception(ErrorCode.STOPPING.text(), e);
+      }
+    });
     responseSeconds = LATER_RESPONSE_SECONDS;
     return holders;
   }

@@ -41,13 +41,12 @@ public final class MemberReports {
 
   static List<MemberView> views(List<Member> members, Map<Long, ObserveNodeResponse> reports) {
     return members.stream()
-        .map(
-            member ->
-                new MemberView(
-                    member.name(),
-                    member.id(),
-                    member.role() == Member.Role.VOTER,
-                    forLayout(reports.get(member.id()))))
+        .map(member ->
+            new MemberView(
+                member.name(),
+                member.id(),
+                member.role() == Member.Role.VOTER,
+                forLayout(reports.get(member.id()))))
         .toList();
   }
 
@@ -82,17 +81,16 @@ public final class MemberReports {
                 .observe(ObserveNodeRequest.getDefaultInstance()));
       }
     }
-    calls.forEach(
-        (id, call) -> {
-          try {
-            reports.put(id, call.get());
-          } catch (ExecutionException e) {
-            LOG.debug(
-                getMarker("MemberReports.a-member-did-not-respond"), "a member did not respond", e);
-          } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    calls.forEach((id, call) -> {
+      try {
+        reports.put(id, call.get());
+      } catch (ExecutionException e) {
+        LOG.debug(
+            getMarker("MemberReports.a-member-did-not-respond"), "a member did not respond", e);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+    });
     return reports;
   }
 }

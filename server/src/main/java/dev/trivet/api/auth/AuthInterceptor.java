@@ -266,16 +266,15 @@ public final class AuthInterceptor implements ServerInterceptor {
     Caller unjudged = UNJUDGED.get();
     return unjudged == null
         ? barrier
-        : barrier.thenCompose(
-            index ->
-                isOn()
-                    ? CompletableFuture.supplyAsync(
-                        () -> {
-                          unjudged.requireUser();
-                          return index;
-                        },
-                        Calls.ASIDE)
-                    : CompletableFuture.completedFuture(index));
+        : barrier.thenCompose(index ->
+            isOn()
+                ? CompletableFuture.supplyAsync(
+                    () -> {
+                      unjudged.requireUser();
+                      return index;
+                    },
+                    Calls.ASIDE)
+                : CompletableFuture.completedFuture(index));
   }
 
   /** Ends a valid stored token, if the feature level allows it. May block. */
@@ -387,11 +386,8 @@ public final class AuthInterceptor implements ServerInterceptor {
         case CallerCredential.Token _ ->
             target
                 .readBarrier()
-                .thenCompose(
-                    _ ->
-                        guard.isOn()
-                            ? proposeFor(callerCredential, command)
-                            : target.propose(command));
+                .thenCompose(_ ->
+                    guard.isOn() ? proposeFor(callerCredential, command) : target.propose(command));
       };
     }
 

@@ -107,15 +107,14 @@ public final class Passwords implements AutoCloseable {
 
   /** Digests a password for storage. */
   public CompletableFuture<HashedPassword> hash(String password) {
-    return slowly(
-        () -> {
-          ByteString salt = salt();
-          return HashedPassword.newBuilder()
-              .setSalt(salt)
-              .setIterations(iterations)
-              .setHash(hash(password, salt, iterations))
-              .build();
-        });
+    return slowly(() -> {
+      ByteString salt = salt();
+      return HashedPassword.newBuilder()
+          .setSalt(salt)
+          .setIterations(iterations)
+          .setHash(hash(password, salt, iterations))
+          .build();
+    });
   }
 
   /**
@@ -155,15 +154,14 @@ public final class Passwords implements AutoCloseable {
       return CompletableFuture.completedFuture(true);
     }
     Context caller = Context.current();
-    return slowly(
-        () -> {
-          boolean matches =
-              compared.equals(recent.getIfPresent(attempt)) || verify(attempt, password, compared);
-          if (matches && caller.isCancelled()) {
-            unreported.put(attempt, compared);
-          }
-          return matches;
-        });
+    return slowly(() -> {
+      boolean matches =
+          compared.equals(recent.getIfPresent(attempt)) || verify(attempt, password, compared);
+      if (matches && caller.isCancelled()) {
+        unreported.put(attempt, compared);
+      }
+      return matches;
+    });
   }
 
   /** How many checks have needed a hash. */
@@ -192,14 +190,13 @@ public final class Passwords implements AutoCloseable {
     CompletableFuture<Void> start = new CompletableFuture<>();
     Context caller = Context.current();
     CompletableFuture<T> result =
-        start.thenApply(
-            _ -> {
-              // Otherwise clients that time out and retry would keep the queue full for good.
-              if (caller.isCancelled()) {
-                throw ErrorCode.DEADLINE_EXCEEDED.exception("the caller has stopped waiting");
-              }
-              return work.get();
-            });
+        start.thenApply(_ -> {
+          // Otherwise clients that time out and retry would keep the queue full for good.
+          if (caller.isCancelled()) {
+            throw ErrorCode.DEADLINE_EXCEEDED.exception("the caller has stopped waiting");
+          }
+          return work.get();
+        });
     CompletableFuture<Void> dropped = waiting.add(ClientAddress.current(), start);
     if (dropped != null) {
       dropped.completeExceptionally(

@@ -130,27 +130,24 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
               request.getWithPortableKeys() ? accessKeys.exportingTo(replies::send) : replies::send;
           Map<ExtentId, ByteRanges> lost = lostRanges(request);
           new JournalBarrier(log, store)
-              .readClosed(
-                  view -> {
-                    long index = Store.appliedIn(view).index();
-                    Consumer<BackupPart> target =
-                        part ->
-                            send.accept(
-                                part.hasHead()
-                                    ? part.toBuilder().setLogIndex(index).build()
-                                    : part);
-                    // A standby's views may show rows that its store does not have yet.
-                    if (request.getWithRanges()
-                        && request.getWithExcerpts()
-                        && lost.isEmpty()
-                        && !StandbyState.isActive(view)) {
-                      BackupExport.readChanges(view, head, rowRanges(request), target);
-                    } else if (request.getWithExcerpts()) {
-                      BackupExport.readWithExcerpts(view, head, lost, target);
-                    } else {
-                      BackupExport.read(view, head, target);
-                    }
-                  });
+              .readClosed(view -> {
+                long index = Store.appliedIn(view).index();
+                Consumer<BackupPart> target =
+                    part ->
+                        send.accept(
+                            part.hasHead() ? part.toBuilder().setLogIndex(index).build() : part);
+                // A standby's views may show rows that its store does not have yet.
+                if (request.getWithRanges()
+                    && request.getWithExcerpts()
+                    && lost.isEmpty()
+                    && !StandbyState.isActive(view)) {
+                  BackupExport.readChanges(view, head, rowRanges(request), target);
+                } else if (request.getWithExcerpts()) {
+                  BackupExport.readWithExcerpts(view, head, lost, target);
+                } else {
+                  BackupExport.read(view, head, target);
+                }
+              });
         });
   }
 
@@ -173,10 +170,9 @@ public final class BackupsService extends BackupsGrpc.BackupsImplBase {
     Map<ExtentId, ByteRanges> lost = new HashMap<>();
     request
         .getLostList()
-        .forEach(
-            each ->
-                lost.put(
-                    extentId(each.getExtent().getId()), ByteRanges.ofBounds(each.getBoundsList())));
+        .forEach(each ->
+            lost.put(
+                extentId(each.getExtent().getId()), ByteRanges.ofBounds(each.getBoundsList())));
     return lost;
   }
 

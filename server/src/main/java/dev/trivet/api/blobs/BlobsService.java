@@ -127,9 +127,8 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
                     found.stream()
                         .limit(MAX_BUCKETS)
                         .map(bucket -> withDeadBytes(view, bucket))
-                        .map(
-                            bucket ->
-                                bucket.toBuilder().setIsReadOnly(!access.mayWrite(bucket)).build())
+                        .map(bucket ->
+                            bucket.toBuilder().setIsReadOnly(!access.mayWrite(bucket)).build())
                         .toList())
                 .setMore(found.size() > MAX_BUCKETS)
                 .build();
@@ -159,22 +158,21 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
     Caller caller = authInterceptor.caller();
     ReplyStream.begin(
         observer,
-        downloads.around(
-            replies -> {
-              BlobDownload download;
-              try (ReadView view = objects.view()) {
-                download =
-                    BlobDownload.of(
-                        reader(
-                            view,
-                            caller,
-                            request.getBucket(),
-                            request.getKey(),
-                            request.getVersionId()),
-                        request);
-              }
-              download.sendTo(replies);
-            }));
+        downloads.around(replies -> {
+          BlobDownload download;
+          try (ReadView view = objects.view()) {
+            download =
+                BlobDownload.of(
+                    reader(
+                        view,
+                        caller,
+                        request.getBucket(),
+                        request.getKey(),
+                        request.getVersionId()),
+                    request);
+          }
+          download.sendTo(replies);
+        }));
   }
 
   @Override

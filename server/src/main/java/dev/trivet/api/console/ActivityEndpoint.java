@@ -54,9 +54,8 @@ record ActivityEndpoint(GatewayMethod getHistory) implements Endpoint {
     }
     ActivitySeries.Builder series = ActivitySeries.newBuilder();
     points.forEach((time, sum) -> series.addPointsBuilder().setTimeMillis(time).setActivity(sum));
-    volumeRates.forEach(
-        (name, rates) ->
-            series.addVolumesBuilder().setName(name).setRequestsPerSecond(rates / points.size()));
+    volumeRates.forEach((name, rates) ->
+        series.addVolumesBuilder().setName(name).setRequestsPerSecond(rates / points.size()));
     return series.build();
   }
 

@@ -126,17 +126,16 @@ public final class WebConsole {
     Map<String, GatewayMethod> methods = GatewayMethod.byName(services, interceptors);
 
     Map<String, Endpoint> endpoints = new HashMap<>();
-    METHODS.forEach(
-        (serviceName, methodNames) -> {
-          if (methods.keySet().stream().noneMatch(name -> name.startsWith(serviceName + "/"))) {
-            return;
-          }
-          String shortName = serviceName.substring(serviceName.lastIndexOf('.') + 1);
-          for (String name : methodNames) {
-            GatewayMethod method = find(methods, serviceName + "/" + name);
-            endpoints.put("api/" + shortName + "/" + name, new JsonEndpoint(method));
-          }
-        });
+    METHODS.forEach((serviceName, methodNames) -> {
+      if (methods.keySet().stream().noneMatch(name -> name.startsWith(serviceName + "/"))) {
+        return;
+      }
+      String shortName = serviceName.substring(serviceName.lastIndexOf('.') + 1);
+      for (String name : methodNames) {
+        GatewayMethod method = find(methods, serviceName + "/" + name);
+        endpoints.put("api/" + shortName + "/" + name, new JsonEndpoint(method));
+      }
+    });
     endpoints.put("login", cookie.login(find(methods, "etcdserverpb.Auth/Authenticate")));
     endpoints.put("logout", cookie.logout(find(methods, "trivet.console.v1.Console/Logout")));
     endpoints.put(

@@ -148,15 +148,14 @@ public final class Calls {
   public static <T, A> void answerWhenDone(
       StreamObserver<A> observer, CompletableFuture<T> future, Function<? super T, A> answer) {
     var _ =
-        future.whenComplete(
-            (value, failure) ->
-                answer(
-                    observer,
-                    () -> {
-                      if (failure != null) {
-                        throw Statuses.classify(failure);
-                      }
-                      return answer.apply(value);
-                    }));
+        future.whenComplete((value, failure) ->
+            answer(
+                observer,
+                () -> {
+                  if (failure != null) {
+                    throw Statuses.classify(failure);
+                  }
+                  return answer.apply(value);
+                }));
   }
 }

@@ -72,17 +72,16 @@ public final class LeaderWait {
     long begin = System.nanoTime();
     var _ =
         step.get()
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure == null) {
-                    result.complete(value);
-                  } else if (isAmong(passing, failure) && places.tryAcquire(needed)) {
-                    var _ = result.whenComplete((_, _) -> places.release(needed));
-                    again(step, passing, begin, result);
-                  } else {
-                    fail(result, passing, failure);
-                  }
-                });
+            .whenComplete((value, failure) -> {
+              if (failure == null) {
+                result.complete(value);
+              } else if (isAmong(passing, failure) && places.tryAcquire(needed)) {
+                var _ = result.whenComplete((_, _) -> places.release(needed));
+                again(step, passing, begin, result);
+              } else {
+                fail(result, passing, failure);
+              }
+            });
     return result;
   }
 
@@ -92,25 +91,22 @@ public final class LeaderWait {
       long begin,
       CompletableFuture<T> result) {
     Executor later = System.nanoTime() - begin < SOON_NANOS ? AFTER_A_MOMENT : AFTER_A_PAUSE;
-    later.execute(
-        () -> {
-          if (result.isDone()) {
-            return;
-          }
-          var _ =
-              step.get()
-                  .whenComplete(
-                      (value, failure) -> {
-                        if (failure == null) {
-                          result.complete(value);
-                        } else if (isAmong(passing, failure)
-                            && System.nanoTime() - begin < TIMEOUT_NANOS) {
-                          again(step, passing, begin, result);
-                        } else {
-                          fail(result, passing, ofTheCluster(passing, failure));
-                        }
-                      });
-        });
+    later.execute(() -> {
+      if (result.isDone()) {
+        return;
+      }
+      var _ =
+          step.get()
+              .whenComplete((value, failure) -> {
+                if (failure == null) {
+                  result.complete(value);
+                } else if (isAmong(passing, failure) && System.nanoTime() - begin < TIMEOUT_NANOS) {
+                  again(step, passing, begin, result);
+                } else {
+                  fail(result, passing, ofTheCluster(passing, failure));
+                }
+              });
+    });
   }
 
   private void fail(CompletableFuture<?> result, Set<ErrorCode> passing, Throwable failure) {

@@ -50,12 +50,11 @@ final class Alarms {
   /** The alarms as the errors of a status response, in etcd's format. */
   List<String> errors() {
     return named(AlarmRequest.getDefaultInstance()).stream()
-        .map(
-            alarm ->
-                alarm.getMemberID() == 0
-                    ? "alarm:%s ".formatted(alarm.getAlarm())
-                    : "memberID:%s alarm:%s "
-                        .formatted(Long.toUnsignedString(alarm.getMemberID()), alarm.getAlarm()))
+        .map(alarm ->
+            alarm.getMemberID() == 0
+                ? "alarm:%s ".formatted(alarm.getAlarm())
+                : "memberID:%s alarm:%s "
+                    .formatted(Long.toUnsignedString(alarm.getMemberID()), alarm.getAlarm()))
         .toList();
   }
 

@@ -151,13 +151,12 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     change(
         observer,
         newPassword(request)
-            .thenApply(
-                hashed ->
-                    Command.newBuilder()
-                        .setChangePassword(
-                            ChangePassword.newBuilder()
-                                .setName(request.getName())
-                                .setPassword(hashed))),
+            .thenApply(hashed ->
+                Command.newBuilder()
+                    .setChangePassword(
+                        ChangePassword.newBuilder()
+                            .setName(request.getName())
+                            .setPassword(hashed))),
         header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
   }
 

@@ -272,9 +272,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private void remove(dev.trivet.peer.Member member) {
     boolean isLastVoter =
         membership.members().stream()
-            .allMatch(
-                each ->
-                    each.role() == dev.trivet.peer.Member.Role.LEARNER || each.id() == member.id());
+            .allMatch(each ->
+                each.role() == dev.trivet.peer.Member.Role.LEARNER || each.id() == member.id());
     if (isLastVoter) {
       throw ErrorCode.TOO_FEW_STARTED.exception();
     }

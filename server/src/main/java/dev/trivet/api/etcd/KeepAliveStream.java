@@ -57,11 +57,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     KeepAliveStream stream = new KeepAliveStream(leases, caller, call);
     // Without a cancel handler, responding to a disconnected client would throw.
     Runnable end = stream::failWithoutLeader;
-    call.setOnCancelHandler(
-        () -> {
-          stream.leave();
-          requirement.forget(end);
-        });
+    call.setOnCancelHandler(() -> {
+      stream.leave();
+      requirement.forget(end);
+    });
     call.setOnCloseHandler(() -> requirement.forget(end));
     requirement.remember(end);
     call.setOnReadyHandler(stream::askForOwed);

@@ -262,12 +262,11 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
     var _ =
         Calls.limited(barrier.copy())
             .thenAcceptAsync(_ -> responseMemoryBudget.answer(observer, call, work), READS)
-            .whenComplete(
-                (_, failure) -> {
-                  if (failure != null) {
-                    observer.onError(Statuses.of(Statuses.classify(failure)));
-                  }
-                });
+            .whenComplete((_, failure) -> {
+              if (failure != null) {
+                observer.onError(Statuses.of(Statuses.classify(failure)));
+              }
+            });
   }
 
   private <Q extends MessageLite, A> boolean isRefused(

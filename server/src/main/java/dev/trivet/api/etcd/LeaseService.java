@@ -126,13 +126,12 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase implements NonBl
                 .thenCompose(_ -> lessor.renew(id))
             : lessor.renew(id);
     return Calls.limited(renewed)
-        .thenApply(
-            seconds ->
-                LeaseKeepAliveResponse.newBuilder()
-                    .setHeader(headers.of(revision))
-                    .setID(id)
-                    .setTTL(seconds)
-                    .build());
+        .thenApply(seconds ->
+            LeaseKeepAliveResponse.newBuilder()
+                .setHeader(headers.of(revision))
+                .setID(id)
+                .setTTL(seconds)
+                .build());
   }
 
   private void requireRenewal(Caller caller, long id) {

@@ -84,11 +84,10 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
     call.disableAutoRequest();
     call.request(1);
     call.setOnReadyHandler(stream::resume);
-    call.setOnCancelHandler(
-        () -> {
-          stream.leave();
-          forget(stream, end);
-        });
+    call.setOnCancelHandler(() -> {
+      stream.leave();
+      forget(stream, end);
+    });
     call.setOnCloseHandler(() -> forget(stream, end));
     return stream;
   }

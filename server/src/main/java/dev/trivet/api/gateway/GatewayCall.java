@@ -85,15 +85,14 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   /** Starts the call. The body is complete unless the method takes a stream. */
   void begin(Metadata headers, ByteString body) {
     Runnable addBody = admit(body);
-    inbound(
-        () -> {
-          listener = method.getServerCallHandler().startCall(this, headers);
-          if (getMethodDescriptor().getType().clientSendsOneMessage() && !isOver.get()) {
-            addBody.run();
-            listener.onMessage(Objects.requireNonNull(nextRequest()));
-            listener.onHalfClose();
-          }
-        });
+    inbound(() -> {
+      listener = method.getServerCallHandler().startCall(this, headers);
+      if (getMethodDescriptor().getType().clientSendsOneMessage() && !isOver.get()) {
+        addBody.run();
+        listener.onMessage(Objects.requireNonNull(nextRequest()));
+        listener.onHalfClose();
+      }
+    });
     // Added after the start: the deadline may have passed, and an unstarted listener would miss it.
     context.addListener(this::onContextOver, MoreExecutors.directExecutor());
   }
@@ -117,32 +116,29 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   @Override
   public void onPiece(ByteString piece) {
     Runnable addPiece = admit(piece);
-    inbound(
-        () -> {
-          isReading = false;
-          addPiece.run();
-          hear();
-        });
+    inbound(() -> {
+      isReading = false;
+      addPiece.run();
+      hear();
+    });
   }
 
   @Override
   public void onBodyEnd() {
-    inbound(
-        () -> {
-          isBodyOver = true;
-          hear();
-        });
+    inbound(() -> {
+      isBodyOver = true;
+      hear();
+    });
   }
 
   /** Requests more messages for the service. A complete body was already delivered at the start. */
   @Override
   public void request(int messages) {
     if (!getMethodDescriptor().getType().clientSendsOneMessage()) {
-      inbound(
-          () -> {
-            wanted += messages;
-            hear();
-          });
+      inbound(() -> {
+        wanted += messages;
+        hear();
+      });
     }
   }
 
@@ -202,10 +198,9 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   public void onGone() {
     if (isOver.compareAndSet(false, true)) {
       isCancelled = true;
-      inbound(
-          () -> {
-            listener.onCancel();
-          });
+      inbound(() -> {
+        listener.onCancel();
+      });
       // Not on the inbound executor: the listener may be blocked on something that this cancels.
       outbound.execute(() -> context.cancel(null));
     }
@@ -239,18 +234,17 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     long bytes = message.getSerializedSize();
     unsentBytes.addAndGet(bytes);
     CountDownLatch made = new CountDownLatch(1);
-    outbound.execute(
-        () -> {
-          try {
-            if (!isCancelled) {
-              write(message);
-            }
-          } finally {
-            made.countDown();
-          }
-          unsentBytes.addAndGet(-bytes);
-          tellReadiness();
-        });
+    outbound.execute(() -> {
+      try {
+        if (!isCancelled) {
+          write(message);
+        }
+      } finally {
+        made.countDown();
+      }
+      unsentBytes.addAndGet(-bytes);
+      tellReadiness();
+    });
     if (Thread.currentThread().isVirtual()
         && getMethodDescriptor().getType().serverSendsOneMessage()) {
       Uninterruptibles.awaitUninterruptibly(made);
@@ -290,29 +284,27 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   public void close(Status status, Metadata trailers) {
     if (isOver.compareAndSet(false, true)) {
       outbound.execute(() -> endResponse(status, trailers));
-      inbound(
-          () -> {
-            context.cancel(null);
-            if (isFailed) {
-              listener.onCancel();
-            } else {
-              listener.onComplete();
-            }
-          });
+      inbound(() -> {
+        context.cancel(null);
+        if (isFailed) {
+          listener.onCancel();
+        } else {
+          listener.onComplete();
+        }
+      });
     }
   }
 
   /** Runs a listener step. As in gRPC, an exception ends the call. */
   private void inbound(Runnable step) {
-    inbound.execute(
-        () -> {
-          try {
-            context.run(step);
-          } catch (RuntimeException e) {
-            isFailed = true;
-            Statuses.close(this, e);
-          }
-        });
+    inbound.execute(() -> {
+      try {
+        context.run(step);
+      } catch (RuntimeException e) {
+        isFailed = true;
+        Statuses.close(this, e);
+      }
+    });
   }
 
   @Override

@@ -88,14 +88,13 @@ public final class JsonGateway {
       List<BindableService> services, List<ServerInterceptor> interceptors) {
     Map<String, GatewayMethod> methods = GatewayMethod.byName(services, interceptors);
     Map<String, StreamingHttpHandler> paths = new HashMap<>();
-    METHODS.forEach(
-        (path, name) -> {
-          GatewayMethod method = methods.get(name);
-          if (method != null) {
-            StreamingHttpHandler streamingHttpHandler = new JsonMethod(method);
-            PREFIXES.forEach(prefix -> paths.put(prefix + path, streamingHttpHandler));
-          }
-        });
+    METHODS.forEach((path, name) -> {
+      GatewayMethod method = methods.get(name);
+      if (method != null) {
+        StreamingHttpHandler streamingHttpHandler = new JsonMethod(method);
+        PREFIXES.forEach(prefix -> paths.put(prefix + path, streamingHttpHandler));
+      }
+    });
     return paths;
   }
 

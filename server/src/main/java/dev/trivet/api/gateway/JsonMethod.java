@@ -61,14 +61,13 @@ final class JsonMethod implements StreamingHttpHandler {
 
   private static Metadata metadata(Map<String, String> headers) {
     Metadata metadata = new Metadata();
-    headers.forEach(
-        (name, value) -> {
-          if (name.equals("authorization")) {
-            metadata.put(TOKEN, value);
-          } else if (METADATA.matcher(name).matches() && !name.endsWith("-bin")) {
-            metadata.put(key(name.substring(METADATA_PREFIX.length())), value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (name.equals("authorization")) {
+        metadata.put(TOKEN, value);
+      } else if (METADATA.matcher(name).matches() && !name.endsWith("-bin")) {
+        metadata.put(key(name.substring(METADATA_PREFIX.length())), value);
+      }
+    });
     return metadata;
   }
 

@@ -103,19 +103,16 @@ final class Findings {
   static Optional<Finding> ofKeyHistory(ClusterStatusResponse status) {
     return status.getMembersList().stream()
         .filter(member -> member.getIsLeader() && !member.getHasAutoCompaction())
-        .filter(
-            leader ->
-                leader.getKeyHistoryRevisions() >= LARGE_HISTORY_REVISIONS
-                    || leader.getKeyHistoryBytes() >= LARGE_HISTORY_BYTES)
+        .filter(leader ->
+            leader.getKeyHistoryRevisions() >= LARGE_HISTORY_REVISIONS
+                || leader.getKeyHistoryBytes() >= LARGE_HISTORY_BYTES)
         .findFirst()
-        .map(
-            leader ->
-                warning(
-                    Kind.KEY_HISTORY_LARGE,
-                    "The key history has grown to %d revisions and about %d MiB"
-                        .formatted(
-                            leader.getKeyHistoryRevisions(), leader.getKeyHistoryBytes() >> 20),
-                    "start every node with --auto-compaction-retention 24h, or run 'trivet compact REVISION'"));
+        .map(leader ->
+            warning(
+                Kind.KEY_HISTORY_LARGE,
+                "The key history has grown to %d revisions and about %d MiB"
+                    .formatted(leader.getKeyHistoryRevisions(), leader.getKeyHistoryBytes() >> 20),
+                "start every node with --auto-compaction-retention 24h, or run 'trivet compact REVISION'"));
   }
 
   static String age(Duration age) {

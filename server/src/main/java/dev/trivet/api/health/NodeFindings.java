@@ -43,11 +43,10 @@ final class NodeFindings {
   private static Optional<Finding> ofCertificates(List<MemberStatus> members, long nowMillis) {
     List<Expiring> due =
         members.stream()
-            .flatMap(
-                member ->
-                    member.getConditions().getCertificatesList().stream()
-                        .filter(certificate -> isDue(certificate, nowMillis))
-                        .map(certificate -> new Expiring(member.getName(), certificate)))
+            .flatMap(member ->
+                member.getConditions().getCertificatesList().stream()
+                    .filter(certificate -> isDue(certificate, nowMillis))
+                    .map(certificate -> new Expiring(member.getName(), certificate)))
             .sorted(Comparator.comparingLong(each -> each.certificate().getNotAfterMillis()))
             .toList();
     if (due.isEmpty()) {

@@ -22,10 +22,9 @@ final class ServiceFindings {
 
   static List<Finding> ofEvictions(ServicesCheck check, Viewer viewer, long nowMillis) {
     return check.getServersList().stream()
-        .filter(
-            server ->
-                server.getIsEvicted()
-                    || Math.abs(nowMillis - server.getEvictedMillis()) < EVICTION_SHOWN.toMillis())
+        .filter(server ->
+            server.getIsEvicted()
+                || Math.abs(nowMillis - server.getEvictedMillis()) < EVICTION_SHOWN.toMillis())
         .map(server -> eviction(server, viewer))
         .distinct()
         .limit(MAX_FINDINGS)

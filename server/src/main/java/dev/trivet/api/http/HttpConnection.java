@@ -192,16 +192,15 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     var _ =
         context()
             .writeAndFlush(part)
-            .addListener(
-                written -> {
-                  pendingWrites--;
-                  waitingSinceNanos = System.nanoTime();
-                  if (written.isSuccess()) {
-                    onWritten.run();
-                  } else {
-                    close();
-                  }
-                });
+            .addListener(written -> {
+              pendingWrites--;
+              waitingSinceNanos = System.nanoTime();
+              if (written.isSuccess()) {
+                onWritten.run();
+              } else {
+                close();
+              }
+            });
   }
 
   /**

@@ -154,11 +154,10 @@ final class MonitorService extends MonitorGrpc.MonitorImplBase {
   private <A> List<A> fromPeers(Function<MonitorGrpc.MonitorFutureStub, Future<A>> call) {
     List<Future<A>> calls =
         peers.others().stream()
-            .map(
-                member ->
-                    MonitorGrpc.newFutureStub(peers.channel(member))
-                        .withDeadlineAfter(PEER_DEADLINE)
-                        .withMaxInboundMessageSize(MAX_RESPONSE_BYTES))
+            .map(member ->
+                MonitorGrpc.newFutureStub(peers.channel(member))
+                    .withDeadlineAfter(PEER_DEADLINE)
+                    .withMaxInboundMessageSize(MAX_RESPONSE_BYTES))
             .map(call)
             .toList();
     List<A> received = new ArrayList<>();

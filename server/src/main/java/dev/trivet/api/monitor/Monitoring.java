@@ -137,12 +137,11 @@ public final class Monitoring implements AutoCloseable {
 
   /** Like {@link #export}, and also exports the layout. */
   public void exportStatus(Supplier<ClusterStatusResponse> source) {
-    export(
-        () -> {
-          ClusterStatusResponse status = source.get();
-          layout.update(status);
-          return status.getVerdict();
-        });
+    export(() -> {
+      ClusterStatusResponse status = source.get();
+      layout.update(status);
+      return status.getVerdict();
+    });
   }
 
   /** Adds metrics to every later scrape. */

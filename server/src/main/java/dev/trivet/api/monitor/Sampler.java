@@ -51,15 +51,14 @@ final class Sampler {
   private List<Activity> busiest(
       Map<String, Traffic> all, float seconds, Map<Traffic, Traffic.Totals> current) {
     List<Activity> active = new ArrayList<>();
-    all.forEach(
-        (name, traffic) -> {
-          Traffic.Totals totals = traffic.totals();
-          current.put(traffic, totals);
-          Traffic.Totals change = totals.minus(previous.getOrDefault(traffic, Traffic.Totals.NONE));
-          if (!change.isIdle()) {
-            active.add(activity(name, change, seconds));
-          }
-        });
+    all.forEach((name, traffic) -> {
+      Traffic.Totals totals = traffic.totals();
+      current.put(traffic, totals);
+      Traffic.Totals change = totals.minus(previous.getOrDefault(traffic, Traffic.Totals.NONE));
+      if (!change.isIdle()) {
+        active.add(activity(name, change, seconds));
+      }
+    });
     active.sort(Comparator.comparingDouble(Activity::getRequestsPerSecond).reversed());
     return active.subList(0, Math.min(active.size(), MAX_NAMES));
   }

@@ -78,12 +78,11 @@ final class StorageMetrics {
       services.stream()
           .mapToInt(service -> service.getSpares().getReadyCount())
           .min()
-          .ifPresent(
-              fewest ->
-                  page.gauge(
-                      "trivet_services_fewest_spares",
-                      "The ready spares of the service with spares that has the fewest.",
-                      fewest));
+          .ifPresent(fewest ->
+              page.gauge(
+                  "trivet_services_fewest_spares",
+                  "The ready spares of the service with spares that has the fewest.",
+                  fewest));
       services.stream().limit(nameLimit).forEach(service -> addSpares(page, service));
     }
     all.stream()

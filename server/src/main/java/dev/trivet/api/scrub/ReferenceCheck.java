@@ -95,25 +95,23 @@ final class ReferenceCheck {
   private @Nullable ExtentId checkRange(ExtentId from) {
     Map<ExtentId, Count> counts = new HashMap<>();
     ExtentId end = load(from, counts);
-    forEachReference(
-        id -> {
-          if (isSuspect(id) && id.compareTo(from) >= 0 && (end == null || id.compareTo(end) < 0)) {
-            Count count = counts.get(id);
-            if (count == null) {
-              problems.accept("extent " + id + " is in use, but has no reference count");
-            } else {
-              count.found++;
-            }
-          }
-        });
-    counts.forEach(
-        (id, count) -> {
-          if (count.found != count.recorded) {
-            problems.accept(
-                "extent %s has a reference count of %d, but %d references"
-                    .formatted(id, count.recorded, count.found));
-          }
-        });
+    forEachReference(id -> {
+      if (isSuspect(id) && id.compareTo(from) >= 0 && (end == null || id.compareTo(end) < 0)) {
+        Count count = counts.get(id);
+        if (count == null) {
+          problems.accept("extent " + id + " is in use, but has no reference count");
+        } else {
+          count.found++;
+        }
+      }
+    });
+    counts.forEach((id, count) -> {
+      if (count.found != count.recorded) {
+        problems.accept(
+            "extent %s has a reference count of %d, but %d references"
+                .formatted(id, count.recorded, count.found));
+      }
+    });
     return end;
   }
 

@@ -74,10 +74,8 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
     reports.add(own.toBuilder().setMember(peers.self().name()).build());
     calls.forEach(
         (member, response) -> reports.add(reportOf(response).setMember(member.name()).build()));
-    reports.removeIf(
-        report ->
-            report.getState() == ScrubReport.State.UNREACHABLE
-                && isReplaced.test(report.getMember()));
+    reports.removeIf(report ->
+        report.getState() == ScrubReport.State.UNREACHABLE && isReplaced.test(report.getMember()));
     for (String name : absentHolders.get()) {
       reports.add(
           ScrubReport.newBuilder()

@@ -148,12 +148,11 @@ final class ServiceCauses {
         .filter(other -> !other.getId().equals(service.getId()))
         .filter(other -> !isOnOneServer || writes(other, name))
         .findFirst()
-        .ifPresent(
-            other ->
-                add(
-                    Kind.EXCLUSIVE_VOLUME,
-                    "%s, which the service %s uses too".formatted(exclusive, other.getName()),
-                    "give each service its own volume" + share));
+        .ifPresent(other ->
+            add(
+                Kind.EXCLUSIVE_VOLUME,
+                "%s, which the service %s uses too".formatted(exclusive, other.getName()),
+                "give each service its own volume" + share));
     if (service.getStartsFirst() && !service.getIsGlobal()) {
       add(
           Kind.START_FIRST,
@@ -246,9 +245,8 @@ final class ServiceCauses {
     // Docker creates a plain one on a server that lacks it.
     return found.stream().anyMatch(volume -> !volume.getIsOffDisk())
         || servers.stream()
-            .anyMatch(
-                server ->
-                    facts.reportOf(server).isPresent() && facts.localVolume(server, name) == null);
+            .anyMatch(server ->
+                facts.reportOf(server).isPresent() && facts.localVolume(server, name) == null);
   }
 
   private static boolean isLocalDriver(Mount mount) {
@@ -258,11 +256,10 @@ final class ServiceCauses {
   /** A stack's file names a volume without the stack's prefix. */
   private boolean isMarked(Mount mount) {
     return service.getMarkedMountsList().stream()
-        .anyMatch(
-            mark ->
-                mark.equals(mount.getTarget())
-                    || mark.equals(mount.getSource())
-                    || (!mount.getIsBind() && isInStack(mount.getSource(), mark)));
+        .anyMatch(mark ->
+            mark.equals(mount.getTarget())
+                || mark.equals(mount.getSource())
+                || (!mount.getIsBind() && isInStack(mount.getSource(), mark)));
   }
 
   private boolean isInStack(String volume, String shortName) {

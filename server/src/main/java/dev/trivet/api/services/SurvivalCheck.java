@@ -125,10 +125,9 @@ public final class SurvivalCheck {
           .reportOf(server)
           .map(ServerReport::getFailoverProblem)
           .filter(problem -> server.getIsUsable() && !problem.isEmpty())
-          .ifPresent(
-              problem ->
-                  result.addFailoverProblems(
-                      ServiceCauses.printable(server.getHostname() + " " + problem)));
+          .ifPresent(problem ->
+              result.addFailoverProblems(
+                  ServiceCauses.printable(server.getHostname() + " " + problem)));
     }
     addMissingVotes(facts, managers);
     result

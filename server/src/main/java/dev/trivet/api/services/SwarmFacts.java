@@ -167,11 +167,10 @@ final class SwarmFacts {
     Spares.Builder spares = Spares.newBuilder().setHolder(holder);
     swarm.getServersList().stream()
         .filter(server -> server.getIsUsable() && !server.getHostname().equals(holder))
-        .filter(
-            server ->
-                reportOf(server)
-                    .filter(report -> report.getAwaitedVolumesList().containsAll(names))
-                    .isPresent())
+        .filter(server ->
+            reportOf(server)
+                .filter(report -> report.getAwaitedVolumesList().containsAll(names))
+                .isPresent())
         .forEach(server -> spares.addReady(server.getHostname()));
     return spares.build();
   }

@@ -49,13 +49,12 @@ public final class SpaceGate {
   /** Fails with {@code NO_SPACE} if there is no room. May block for a new volume or bucket. */
   public CompletableFuture<Committed> propose(Command command) {
     return log.propose(fits(command) ? command : placeholder(command))
-        .thenApply(
-            committed -> {
-              if (isOfPlaceholder(command, committed.outcome().getRefusal())) {
-                throw space.noSpace();
-              }
-              return committed;
-            });
+        .thenApply(committed -> {
+          if (isOfPlaceholder(command, committed.outcome().getRefusal())) {
+            throw space.noSpace();
+          }
+          return committed;
+        });
   }
 
   /** As {@link #propose}, with the current call's request id. Every failure is in the future. */

@@ -75,11 +75,10 @@ final class AcknowledgementRelay {
       return status;
     }
     Set<Long> held = new TreeSet<>();
-    ahead.forEach(
-        (mount, partly) -> {
-          mount.setAcknowledged(partly.getPosition());
-          held.addAll(partly.getHeldList());
-        });
+    ahead.forEach((mount, partly) -> {
+      mount.setAcknowledged(partly.getPosition());
+      held.addAll(partly.getHeldList());
+    });
     long position = ChangeFeeds.status(mounts.build(), session.getSessionId()).getSeenByOthers();
     return position > status.getSeenByOthers()
         ? status.toBuilder().setPartlySeen(HeldKeys.partlySeen(position, held)).build()

@@ -96,14 +96,13 @@ public final class FramedSessions {
     return (request, observer) ->
         Thread.startVirtualThread(
             Context.current()
-                .wrap(
-                    () -> {
-                      try {
-                        call.accept(request, observer);
-                      } catch (RuntimeException e) {
-                        observer.onError(e);
-                      }
-                    }));
+                .wrap(() -> {
+                  try {
+                    call.accept(request, observer);
+                  } catch (RuntimeException e) {
+                    observer.onError(e);
+                  }
+                }));
   }
 
   private static void read(

@@ -40,12 +40,11 @@ public final class JournalAwareLog extends ForwardingLog {
   private CompletableFuture<Committed> propose(Command command, int repeats) {
     return target
         .propose(command)
-        .thenCompose(
-            committed ->
-                repeats > 0 && Journals.isWaiting(committed.outcome())
-                    ? CompletableFuture.runAsync(() -> {}, LATER)
-                        .thenCompose(_ -> propose(command, repeats - 1))
-                    : CompletableFuture.completedFuture(committed));
+        .thenCompose(committed ->
+            repeats > 0 && Journals.isWaiting(committed.outcome())
+                ? CompletableFuture.runAsync(() -> {}, LATER)
+                    .thenCompose(_ -> propose(command, repeats - 1))
+                : CompletableFuture.completedFuture(committed));
   }
 
   private Command withVoters(Command command) {

@@ -95,10 +95,9 @@ final class MountFeeds {
     long unseen = mounts.getPosition() - known.getAfter();
     return unseen >= (known.hasAcknowledged() ? MAX_DELAYED_CHANGES : 1)
         || mounts.getMountsList().stream()
-            .anyMatch(
-                other ->
-                    other.getSessionId() != known.getSessionId()
-                        && other.getLastChange() > known.getAfter());
+            .anyMatch(other ->
+                other.getSessionId() != known.getSessionId()
+                    && other.getLastChange() > known.getAfter());
   }
 
   private MountStatus status(Rows rows, SessionRecord session, VolumeMounts mounts) {

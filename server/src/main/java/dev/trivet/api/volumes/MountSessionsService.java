@@ -57,9 +57,8 @@ public final class MountSessionsService extends MountSessionsGrpc.MountSessionsI
     Calls.answer(
         observer,
         withSession(request.getSessionId(), /* updates= */ true)
-            .thenCompose(
-                session ->
-                    then(leader.decide(request), aside, each -> follow(session, request, each))),
+            .thenCompose(session ->
+                then(leader.decide(request), aside, each -> follow(session, request, each))),
         Function.identity());
   }
 
@@ -92,12 +91,11 @@ public final class MountSessionsService extends MountSessionsGrpc.MountSessionsI
       var _ =
           leader
               .awaitTurn(request)
-              .thenAccept(
-                  turn -> {
-                    if (turn.getHasCome()) {
-                      feeds.startTurn(session);
-                    }
-                  });
+              .thenAccept(turn -> {
+                if (turn.getHasCome()) {
+                  feeds.startTurn(session);
+                }
+              });
     }
     return decision.hasRemedy()
         ? commitRemedy(decision)

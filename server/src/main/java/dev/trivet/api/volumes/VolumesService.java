@@ -387,14 +387,10 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     Calls.answer(
         observer,
         gate.proposeForCall(command)
-            .thenCompose(
-                committed ->
-                    UnfinishedFiles.finish(
-                            log,
-                            call,
-                            request.getSessionId(),
-                            Calls.accepted(committed).getMutate())
-                        .thenApply(result -> mutated(result, committed.index()))),
+            .thenCompose(committed ->
+                UnfinishedFiles.finish(
+                        log, call, request.getSessionId(), Calls.accepted(committed).getMutate())
+                    .thenApply(result -> mutated(result, committed.index()))),
         Function.identity());
   }
 

@@ -42,9 +42,8 @@ final class AlertFilter {
     // One verdict never decides, however long this process was paused before it.
     long rise = Math.min(elapsedMillis, delayMillis / 2);
     long fall = verdict.getHasQuorum() ? rise / 2 : 0;
-    scores.replaceAll(
-        (problem, score) ->
-            Math.clamp(score + (present.contains(problem) ? rise : -fall), 0, delayMillis));
+    scores.replaceAll((problem, score) ->
+        Math.clamp(score + (present.contains(problem) ? rise : -fall), 0, delayMillis));
     scores.keySet().removeIf(problem -> score(problem) == 0 && !reported.contains(problem));
 
     Set<ReportedProblem> added = Sets.difference(present, reported);
@@ -105,10 +104,8 @@ final class AlertFilter {
     int alike =
         (int)
             problems.stream()
-                .filter(
-                    other ->
-                        other.getKind() == problem.getKind()
-                            && other.getLevel() == problem.getLevel())
+                .filter(other ->
+                    other.getKind() == problem.getKind() && other.getLevel() == problem.getLevel())
                 .count();
     if (alike < MAX_OF_A_KIND) {
       int ordinal = subject.isEmpty() ? alike : subject.hashCode() | Integer.MIN_VALUE;

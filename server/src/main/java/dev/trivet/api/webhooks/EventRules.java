@@ -113,14 +113,12 @@ public final class EventRules {
   private static String selector(String given) {
     String name = given.strip();
     return SELECTORS.stream()
-        .filter(
-            known ->
-                Ascii.equalsIgnoreCase(known, name) || Ascii.equalsIgnoreCase(known, "s3:" + name))
+        .filter(known ->
+            Ascii.equalsIgnoreCase(known, name) || Ascii.equalsIgnoreCase(known, "s3:" + name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                ErrorCode.INVALID_ARGUMENT.exception(
-                    "the event '%s' is not supported; the events are %s"
-                        .formatted(Ascii.truncate(name, 64, "..."), String.join(", ", SELECTORS))));
+        .orElseThrow(() ->
+            ErrorCode.INVALID_ARGUMENT.exception(
+                "the event '%s' is not supported; the events are %s"
+                    .formatted(Ascii.truncate(name, 64, "..."), String.join(", ", SELECTORS))));
   }
 }

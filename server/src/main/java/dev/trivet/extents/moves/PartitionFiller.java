@@ -173,10 +173,8 @@ final class PartitionFiller {
       LOG.info(getMarker("PartitionFiller.copying-again"), "copies of partitions no longer fail");
     }
     return fills.values().stream()
-        .filter(
-            fill ->
-                now - fill.notBeforeNanos >= 0
-                    && (!fill.isPassComplete || fill.partition.isFenced()))
+        .filter(fill ->
+            now - fill.notBeforeNanos >= 0 && (!fill.isPassComplete || fill.partition.isFenced()))
         .min(Comparator.comparingInt(this::rank))
         .orElse(null);
   }

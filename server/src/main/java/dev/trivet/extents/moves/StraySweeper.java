@@ -153,9 +153,8 @@ final class StraySweeper {
       return Set.of();
     }
     Set<ExtentId> confirmed = new HashSet<>(strays.ids());
-    responses.forEach(
-        response ->
-            confirmed.retainAll(PeerStats.flagged(strays.ids(), response.getPresentList())));
+    responses.forEach(response ->
+        confirmed.retainAll(PeerStats.flagged(strays.ids(), response.getPresentList())));
     return confirmed;
   }
 

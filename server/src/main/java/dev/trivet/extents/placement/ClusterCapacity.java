@@ -106,11 +106,10 @@ final class ClusterCapacity {
         .members()
         .forEach(member -> sizes.put(member.getName(), (double) member.getCapacityBytes()));
     Map<String, Double> free = new HashMap<>();
-    rooms.forEach(
-        (name, room) -> {
-          sizes.put(name, (double) room.totalBytes());
-          free.put(name, (double) room.aboveSoftLimit());
-        });
+    rooms.forEach((name, room) -> {
+      sizes.put(name, (double) room.totalBytes());
+      free.put(name, (double) room.aboveSoftLimit());
+    });
     ExtentCapacity fullest =
         Collections.min(rooms.values(), Comparator.comparingLong(ExtentCapacity::aboveHardLimit));
     long available;
@@ -147,9 +146,8 @@ final class ClusterCapacity {
       Map<String, Long> shares = new HashMap<>();
       open.forEach((names, count) -> names.forEach(name -> shares.merge(name, count, Long::sum)));
       Map<String, Double> perPartition = new HashMap<>();
-      shares.forEach(
-          (name, count) ->
-              perPartition.put(name, left.getOrDefault(name, Double.POSITIVE_INFINITY) / count));
+      shares.forEach((name, count) ->
+          perPartition.put(name, left.getOrDefault(name, Double.POSITIVE_INFINITY) / count));
       Map.Entry<String, Double> firstFull =
           Collections.min(perPartition.entrySet(), Map.Entry.comparingByValue());
       double step = Math.max(0, firstFull.getValue());

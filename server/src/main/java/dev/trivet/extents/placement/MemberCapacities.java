@@ -57,9 +57,8 @@ final class MemberCapacities {
       if (isDue(other.name()) && !inFlight.containsKey(other.name())) {
         CompletableFuture<Void> call =
             PeerStats.call(network, other, REQUEST)
-                .thenAccept(
-                    response ->
-                        record(other.name(), response.map(MemberCapacities::roomOf).orElse(null)));
+                .thenAccept(response ->
+                    record(other.name(), response.map(MemberCapacities::roomOf).orElse(null)));
         inFlight.put(other.name(), call);
       }
     }
@@ -71,12 +70,11 @@ final class MemberCapacities {
     List<CompletableFuture<Void>> awaited = new ArrayList<>();
     synchronized (this) {
       var _ = poll();
-      inFlight.forEach(
-          (name, call) -> {
-            if (!isDown(name)) {
-              awaited.add(call);
-            }
-          });
+      inFlight.forEach((name, call) -> {
+        if (!isDown(name)) {
+          awaited.add(call);
+        }
+      });
     }
     // Every call has a deadline.
     awaited.forEach(CompletableFuture::join);

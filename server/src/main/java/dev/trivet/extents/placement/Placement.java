@@ -267,11 +267,8 @@ public final class Placement {
     }
     Partition partition = layout.partition(id.partition());
     return layout.members().stream()
-        .anyMatch(
-            each ->
-                partition.isStoredBy(each.getName())
-                    && !each.getIsAway()
-                    && !isMember(each.getName()));
+        .anyMatch(each ->
+            partition.isStoredBy(each.getName()) && !each.getIsAway() && !isMember(each.getName()));
   }
 
   private boolean isMember(String name) {

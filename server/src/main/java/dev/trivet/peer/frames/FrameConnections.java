@@ -75,9 +75,8 @@ public final class FrameConnections {
         .addAfter(
             detector.name(),
             null,
-            new FrameHandshake(
-                (context, token) ->
-                    calls.execute(() -> authenticate(context, serving, token, known))));
+            new FrameHandshake((context, token) ->
+                calls.execute(() -> authenticate(context, serving, token, known))));
   }
 
   private void authenticate(
@@ -123,14 +122,10 @@ public final class FrameConnections {
     // Closing alone would leave the socket in the epoll set, because it has a second descriptor.
     context
         .deregister()
-        .addListener(
-            _ -> {
-              FrameHandshake.close(context);
-              Thread.ofPlatform()
-                  .name("frames")
-                  .daemon()
-                  .start(() -> serve(socket, engine, accepted));
-            });
+        .addListener(_ -> {
+          FrameHandshake.close(context);
+          Thread.ofPlatform().name("frames").daemon().start(() -> serve(socket, engine, accepted));
+        });
   }
 
   private void serve(DetachedSocket socket, @Nullable SSLEngine tls, Accepted accepted) {

@@ -49,10 +49,9 @@ final class SocketStream implements FrameStream, AutoCloseable {
       return null;
     }
     isReadable = false;
-    return reader.next(
-        bytes -> {
-          throw ErrorCode.REQUEST_TOO_LARGE.exception("a session's frame has " + bytes + " bytes");
-        });
+    return reader.next(bytes -> {
+      throw ErrorCode.REQUEST_TOO_LARGE.exception("a session's frame has " + bytes + " bytes");
+    });
   }
 
   @Override

@@ -71,10 +71,9 @@ public final class DurableEntries {
     }
     CompletableFuture<AppendEntriesReplyProto> response = new CompletableFuture<>();
     var _ =
-        response.whenComplete(
-            (_, _) -> {
-              var _ = before.thenRun(() -> written.complete(null));
-            });
+        response.whenComplete((_, _) -> {
+          var _ = before.thenRun(() -> written.complete(null));
+        });
     try {
       var _ = log.append().whenComplete((reply, failure) -> end(response, reply, failure));
     } catch (Throwable e) {
@@ -83,11 +82,10 @@ public final class DurableEntries {
     } finally {
       afterwards.run();
     }
-    return response.thenCompose(
-        reply ->
-            reply.getResult() == AppendResult.SUCCESS
-                ? before.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
-                : CompletableFuture.completedFuture(reply));
+    return response.thenCompose(reply ->
+        reply.getResult() == AppendResult.SUCCESS
+            ? before.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
+            : CompletableFuture.completedFuture(reply));
   }
 
   private static void end(

@@ -102,26 +102,25 @@ public final class MembershipChanges implements Membership {
   }
 
   private CompletableFuture<Void> admit(String name) {
-    return change(
-        configuration -> {
-          Member newcomer = pendingJoins.visitor(name);
-          if (newcomer == null) {
-            throw ErrorCode.MEMBER_NOT_FOUND.exception(
-                "no node named '%s' is waiting to join; waiting: %s"
-                    .formatted(name, waiting().stream().map(Member::name).toList()));
-          }
-          if (RaftPeers.includes(configuration, RaftPeers.id(newcomer))) {
-            return null;
-          }
-          requireFreeAddresses(newcomer);
-          Change change = new Change(configuration);
-          change.without(name);
-          change.learners.add(RaftPeers.peer(newcomer));
-          // The new node must run Raft to catch up. It learns this from the response to its next
-          // join request.
-          admitting = List.of(newcomer);
-          return change;
-        });
+    return change(configuration -> {
+      Member newcomer = pendingJoins.visitor(name);
+      if (newcomer == null) {
+        throw ErrorCode.MEMBER_NOT_FOUND.exception(
+            "no node named '%s' is waiting to join; waiting: %s"
+                .formatted(name, waiting().stream().map(Member::name).toList()));
+      }
+      if (RaftPeers.includes(configuration, RaftPeers.id(newcomer))) {
+        return null;
+      }
+      requireFreeAddresses(newcomer);
+      Change change = new Change(configuration);
+      change.without(name);
+      change.learners.add(RaftPeers.peer(newcomer));
+      // The new node must run Raft to catch up. It learns this from the response to its next
+      // join request.
+      admitting = List.of(newcomer);
+      return change;
+    });
   }
 
   @Override
@@ -130,22 +129,21 @@ public final class MembershipChanges implements Membership {
   }
 
   private CompletableFuture<Void> makeVoter(String name) {
-    return change(
-        configuration -> {
-          requireNobodyWaits(name, configuration);
-          if (find(configuration.getCurrentPeers(), name) != null) {
-            return null;
-          }
-          RaftPeer learner = find(configuration.getCurrentPeers(RaftPeerRole.LISTENER), name);
-          if (learner == null) {
-            throw unknown(name);
-          }
-          requireCaughtUp(learner);
-          Change change = new Change(configuration);
-          change.without(name);
-          change.voters.add(learner);
-          return change;
-        });
+    return change(configuration -> {
+      requireNobodyWaits(name, configuration);
+      if (find(configuration.getCurrentPeers(), name) != null) {
+        return null;
+      }
+      RaftPeer learner = find(configuration.getCurrentPeers(RaftPeerRole.LISTENER), name);
+      if (learner == null) {
+        throw unknown(name);
+      }
+      requireCaughtUp(learner);
+      Change change = new Change(configuration);
+      change.without(name);
+      change.voters.add(learner);
+      return change;
+    });
   }
 
   /**
@@ -183,51 +181,48 @@ public final class MembershipChanges implements Membership {
 
   @Override
   public CompletableFuture<Void> demote(String name) {
-    return change(
-        configuration -> {
-          RaftPeer voter = find(configuration.getCurrentPeers(), name);
-          if (voter == null) {
-            return null;
-          }
-          if (voter.getId().equals(division.getId())) {
-            throw ErrorCode.INVALID_ARGUMENT.exception("the leader cannot become a learner");
-          }
-          Change change = new Change(configuration);
-          change.without(name);
-          change.learners.add(voter);
-          return change;
-        });
+    return change(configuration -> {
+      RaftPeer voter = find(configuration.getCurrentPeers(), name);
+      if (voter == null) {
+        return null;
+      }
+      if (voter.getId().equals(division.getId())) {
+        throw ErrorCode.INVALID_ARGUMENT.exception("the leader cannot become a learner");
+      }
+      Change change = new Change(configuration);
+      change.without(name);
+      change.learners.add(voter);
+      return change;
+    });
   }
 
   @Override
   public CompletableFuture<Void> remove(String name) {
-    return change(
-        configuration -> {
-          Change change = new Change(configuration);
-          if (!change.without(name)) {
-            throw unknown(name);
-          }
-          return change;
-        });
+    return change(configuration -> {
+      Change change = new Change(configuration);
+      if (!change.without(name)) {
+        throw unknown(name);
+      }
+      return change;
+    });
   }
 
   @Override
   public CompletableFuture<Void> transferLeadership(String name) {
-    return exclusively(
-        () -> {
-          RaftPeer voter = find(division.getRaftConf().getCurrentPeers(), name);
-          if (voter == null) {
-            throw ErrorCode.BAD_LEADER_TRANSFEREE.exception();
-          }
-          return server.transferLeadershipAsync(
-              new TransferLeadershipRequest(
-                  client,
-                  division.getId(),
-                  division.getMemberId().getGroupId(),
-                  lastCall.incrementAndGet(),
-                  voter.getId(),
-                  TRANSFER_MILLIS));
-        });
+    return exclusively(() -> {
+      RaftPeer voter = find(division.getRaftConf().getCurrentPeers(), name);
+      if (voter == null) {
+        throw ErrorCode.BAD_LEADER_TRANSFEREE.exception();
+      }
+      return server.transferLeadershipAsync(
+          new TransferLeadershipRequest(
+              client,
+              division.getId(),
+              division.getMemberId().getGroupId(),
+              lastCall.incrementAndGet(),
+              voter.getId(),
+              TRANSFER_MILLIS));
+    });
   }
 
   /** Computes the next configuration from the current one; null if no change is needed. */
@@ -240,19 +235,18 @@ public final class MembershipChanges implements Membership {
   }
 
   private CompletableFuture<Void> change(Plan plan) {
-    return exclusively(
-        () -> {
-          RaftConfiguration configuration = division.getRaftConf();
-          Change change = plan.from(configuration);
-          if (change == null) {
-            return null;
-          }
-          requireMajorityAnswers(change);
-          // So a journal's holders are at most one change behind the voters, and every majority of
-          // the voters can recover it.
-          return CompletableFuture.runAsync(closeJournals, Thread::startVirtualThread)
-              .thenCompose(_ -> send(change.arguments(configuration)));
-        });
+    return exclusively(() -> {
+      RaftConfiguration configuration = division.getRaftConf();
+      Change change = plan.from(configuration);
+      if (change == null) {
+        return null;
+      }
+      requireMajorityAnswers(change);
+      // So a journal's holders are at most one change behind the voters, and every majority of
+      // the voters can recover it.
+      return CompletableFuture.runAsync(closeJournals, Thread::startVirtualThread)
+          .thenCompose(_ -> send(change.arguments(configuration)));
+    });
   }
 
   private CompletableFuture<RaftClientReply> send(SetConfigurationRequest.Arguments arguments) {
@@ -292,15 +286,14 @@ public final class MembershipChanges implements Membership {
     return RaftFailures.unwrapped(
         sent.copy()
             .orTimeout(LONGEST_CHANGE.toSeconds(), TimeUnit.SECONDS)
-            .handle(
-                (reply, failure) -> {
-                  Throwable cause =
-                      failure == null ? reply.getException() : RaftFailures.cause(failure);
-                  if (cause != null) {
-                    throw MembershipFailures.begun(cause);
-                  }
-                  return null;
-                }));
+            .handle((reply, failure) -> {
+              Throwable cause =
+                  failure == null ? reply.getException() : RaftFailures.cause(failure);
+              if (cause != null) {
+                throw MembershipFailures.begun(cause);
+              }
+              return null;
+            }));
   }
 
   private void ended() {

@@ -87,11 +87,10 @@ public final class RemovalDetector {
       asked.add(
           peerClient
               .standing(other, division.getId().toString())
-              .exceptionally(
-                  failure -> {
-                    warnIfForeign(other, failure);
-                    return SILENT;
-                  }));
+              .exceptionally(failure -> {
+                warnIfForeign(other, failure);
+                return SILENT;
+              }));
     }
     return isLeftOut(
         known.getLogEntryIndex(),

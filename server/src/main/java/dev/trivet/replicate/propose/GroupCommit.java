@@ -151,11 +151,10 @@ public final class GroupCommit implements AutoCloseable {
 
   private void call() {
     if (isCalled.compareAndSet(false, true)) {
-      network.execute(
-          () -> {
-            isCalled.set(false);
-            appendWaiting();
-          });
+      network.execute(() -> {
+        isCalled.set(false);
+        appendWaiting();
+      });
     }
   }
 
@@ -264,17 +263,16 @@ public final class GroupCommit implements AutoCloseable {
     flights.add(flight);
     var _ =
         sink.append(batch, entry)
-            .whenComplete(
-                (_, failure) -> {
-                  ended(flight);
-                  if (failure instanceof TrivetException known) {
-                    batch.fail(known);
-                  } else if (!batch.isAnswered()) {
-                    batch.fail(
-                        ErrorCode.OUTCOME_UNKNOWN.exception(
-                            "the log responded before the command was applied here"));
-                  }
-                });
+            .whenComplete((_, failure) -> {
+              ended(flight);
+              if (failure instanceof TrivetException known) {
+                batch.fail(known);
+              } else if (!batch.isAnswered()) {
+                batch.fail(
+                    ErrorCode.OUTCOME_UNKNOWN.exception(
+                        "the log responded before the command was applied here"));
+              }
+            });
   }
 
   /**

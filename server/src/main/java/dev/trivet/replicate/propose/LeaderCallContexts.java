@@ -34,13 +34,12 @@ public final class LeaderCallContexts {
    * @param leader evaluated after the delay; if it returns null, nothing is cancelled
    */
   public void changed(Supplier<@Nullable Member> leader) {
-    SOON.execute(
-        () -> {
-          Member now = leader.get();
-          if (now != null) {
-            endAllBut(now.id());
-          }
-        });
+    SOON.execute(() -> {
+      Member now = leader.get();
+      if (now != null) {
+        endAllBut(now.id());
+      }
+    });
   }
 
   private void endAllBut(long leader) {

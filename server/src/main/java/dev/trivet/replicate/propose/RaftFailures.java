@@ -16,14 +16,13 @@ public final class RaftFailures {
   public static <T> CompletableFuture<T> unwrapped(CompletableFuture<T> steps) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var _ =
-        steps.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                result.complete(value);
-              } else {
-                result.completeExceptionally(cause(failure));
-              }
-            });
+        steps.whenComplete((value, failure) -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(cause(failure));
+          }
+        });
     return result;
   }
 

@@ -145,15 +145,14 @@ public final class SyncMark {
     FileChannel written = channel;
     write(written, index);
     lastSync =
-        syncs.submit(
-            () -> {
-              try {
-                written.force(false);
-              } catch (ClosedChannelException _) {
-                // The node is stopping.
-              }
-              return null;
-            });
+        syncs.submit(() -> {
+          try {
+            written.force(false);
+          } catch (ClosedChannelException _) {
+            // The node is stopping.
+          }
+          return null;
+        });
   }
 
   /** Ratis is about to remove the entries from an index on. The result is for Ratis. */

@@ -90,11 +90,8 @@ public final class PeerClient {
   public CompletableFuture<HashHistory.@Nullable Digest> digest(Member member, long index) {
     return call(member, LOOK_TIMEOUT)
         .start(PeersGrpc.getDigestMethod(), DigestRequest.newBuilder().setIndex(index).build())
-        .thenApply(
-            answer ->
-                answer.hasHash()
-                    ? new HashHistory.Digest(answer.getIndex(), answer.getHash())
-                    : null);
+        .thenApply(answer ->
+            answer.hasHash() ? new HashHistory.Digest(answer.getIndex(), answer.getHash()) : null);
   }
 
   /** Asks a member for the membership status of the node with this peer id. */

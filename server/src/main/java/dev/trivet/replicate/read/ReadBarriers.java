@@ -145,19 +145,18 @@ public final class ReadBarriers {
       var _ =
           voterQuorum
               .observeTerm(voter, attempt)
-              .whenComplete(
-                  (ObserveTermResponse response, Throwable failure) -> {
-                    if (failure == null && response.getMember().equals(id)) {
-                      silent.remove(voter.getId());
-                      count(configuration, voter.getId(), response.getTerm());
-                    } else {
-                      silent.add(voter.getId());
-                      onMiss.accept(
-                          failure == null
-                              ? "%s responds as %s".formatted(id, response.getMember())
-                              : String.valueOf(failure.getMessage()));
-                    }
-                  });
+              .whenComplete((ObserveTermResponse response, Throwable failure) -> {
+                if (failure == null && response.getMember().equals(id)) {
+                  silent.remove(voter.getId());
+                  count(configuration, voter.getId(), response.getTerm());
+                } else {
+                  silent.add(voter.getId());
+                  onMiss.accept(
+                      failure == null
+                          ? "%s responds as %s".formatted(id, response.getMember())
+                          : String.valueOf(failure.getMessage()));
+                }
+              });
     }
 
     private void count(RaftConfiguration configuration, RaftPeerId voter, long known) {

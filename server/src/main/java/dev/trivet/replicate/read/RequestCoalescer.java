@@ -49,17 +49,16 @@ public final class RequestCoalescer<T> {
   private void begin(List<CompletableFuture<T>> joined) {
     var _ =
         ask()
-            .whenComplete(
-                (response, failure) -> {
-                  ended();
-                  for (CompletableFuture<T> waiting : joined) {
-                    if (failure == null) {
-                      waiting.complete(response);
-                    } else {
-                      waiting.completeExceptionally(RaftFailures.cause(failure));
-                    }
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              ended();
+              for (CompletableFuture<T> waiting : joined) {
+                if (failure == null) {
+                  waiting.complete(response);
+                } else {
+                  waiting.completeExceptionally(RaftFailures.cause(failure));
+                }
+              }
+            });
   }
 
   private CompletableFuture<T> ask() {

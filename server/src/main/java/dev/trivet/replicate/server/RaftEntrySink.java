@@ -47,16 +47,14 @@ final class RaftEntrySink implements GroupCommit.EntrySink {
       reply = CompletableFuture.failedFuture(e);
     }
     return RaftFailures.unwrapped(
-        reply.handle(
-            (answer, failure) -> {
-              replicated.withdraw(call);
-              Throwable cause =
-                  failure == null ? answer.getException() : RaftFailures.cause(failure);
-              if (cause != null) {
-                throw RaftFailures.graded(cause, pendingProposals);
-              }
-              return null;
-            }));
+        reply.handle((answer, failure) -> {
+          replicated.withdraw(call);
+          Throwable cause = failure == null ? answer.getException() : RaftFailures.cause(failure);
+          if (cause != null) {
+            throw RaftFailures.graded(cause, pendingProposals);
+          }
+          return null;
+        }));
   }
 
   private RaftClientRequest request(long call, ByteString content) {

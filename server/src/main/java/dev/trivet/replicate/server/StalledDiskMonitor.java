@@ -112,17 +112,16 @@ final class StalledDiskMonitor implements AutoCloseable {
     var _ =
         handOver
             .apply(successor)
-            .whenComplete(
-                (_, failure) -> {
-                  if (failure != null) {
-                    // The transfer may still have succeeded: this node must write the new term
-                    // before it sees that.
-                    LOG.warn(
-                        getMarker("StalledDisk.has-not-heard-that-leads"),
-                        "the transfer to {} is unconfirmed: {}",
-                        successor,
-                        failure.getMessage());
-                  }
-                });
+            .whenComplete((_, failure) -> {
+              if (failure != null) {
+                // The transfer may still have succeeded: this node must write the new term
+                // before it sees that.
+                LOG.warn(
+                    getMarker("StalledDisk.has-not-heard-that-leads"),
+                    "the transfer to {} is unconfirmed: {}",
+                    successor,
+                    failure.getMessage());
+              }
+            });
   }
 }

@@ -443,17 +443,15 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     }
     try (Stream<Path> entries = Files.list(parent)) {
       return entries
-          .<Checkpoint>mapMulti(
-              (path, found) -> {
-                Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
-                if (name.matches()) {
-                  found.accept(
-                      new Checkpoint(
-                          new LogPosition(
-                              Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
-                          path));
-                }
-              })
+          .<Checkpoint>mapMulti((path, found) -> {
+            Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
+            if (name.matches()) {
+              found.accept(
+                  new Checkpoint(
+                      new LogPosition(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))),
+                      path));
+            }
+          })
           .sorted(Comparator.comparingLong(checkpoint -> checkpoint.position().index()))
           .toList();
     }

@@ -71,12 +71,11 @@ public final class SnapshotResponses implements StreamObserver<AppendFrame> {
 
   @Override
   public void onCompleted() {
-    turns.execute(
-        () -> {
-          if (!isOver) {
-            isOver = true;
-            leader.onCompleted();
-          }
-        });
+    turns.execute(() -> {
+      if (!isOver) {
+        isOver = true;
+        leader.onCompleted();
+      }
+    });
   }
 }

@@ -71,13 +71,12 @@ final class SnapshotSender {
       throws IOException, InterruptedException {
     Answers responses = new Answers();
     // Use the root context, so that the stream is not cancelled with the current call.
-    Context.ROOT.run(
-        () -> {
-          var _ =
-              PeersGrpc.newStub(channel)
-                  .withExecutor(MoreExecutors.directExecutor())
-                  .installSnapshot(responses);
-        });
+    Context.ROOT.run(() -> {
+      var _ =
+          PeersGrpc.newStub(channel)
+              .withExecutor(MoreExecutors.directExecutor())
+              .installSnapshot(responses);
+    });
     ClientCallStreamObserver<AppendFrame> requests = responses.requests();
     try {
       for (InstallSnapshotRequestProto chunk : chunks) {

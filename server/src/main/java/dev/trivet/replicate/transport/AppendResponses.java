@@ -77,12 +77,11 @@ final class AppendResponses implements StreamObserver<AppendFrame> {
         handedOver =
             handedOver
                 .thenRunAsync(() -> append(request), blocking)
-                .whenComplete(
-                    (_, rejected) -> {
-                      if (rejected != null) {
-                        answer(null, rejected);
-                      }
-                    });
+                .whenComplete((_, rejected) -> {
+                  if (rejected != null) {
+                    answer(null, rejected);
+                  }
+                });
       }
     } catch (IOException | RuntimeException e) {
       answer(null, e);

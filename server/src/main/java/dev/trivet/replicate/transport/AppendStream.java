@@ -71,13 +71,12 @@ final class AppendStream {
   static AppendStream open(Channel channel, Reader reader, Runnable onChange) {
     AppendStream stream = new AppendStream(reader, onChange);
     // Use the root context, so that the stream is not cancelled with the current call.
-    Context.ROOT.run(
-        () -> {
-          var _ =
-              PeersGrpc.newStub(channel)
-                  .withExecutor(MoreExecutors.directExecutor())
-                  .append(stream.new Answers());
-        });
+    Context.ROOT.run(() -> {
+      var _ =
+          PeersGrpc.newStub(channel)
+              .withExecutor(MoreExecutors.directExecutor())
+              .append(stream.new Answers());
+    });
     return stream;
   }
 

@@ -175,11 +175,10 @@ public final class RaftRpcGuard implements InvocationHandler {
     CompletableFuture<AppendEntriesReplyProto> response = server.appendEntriesAsync(request);
     demoted.follow(division);
     votes.sync();
-    return response.thenCompose(
-        reply ->
-            reply.getResult() == AppendResult.SUCCESS
-                ? votes.whenOnDisk(request.getLeaderTerm()).thenApply(_ -> reply)
-                : CompletableFuture.completedFuture(reply));
+    return response.thenCompose(reply ->
+        reply.getResult() == AppendResult.SUCCESS
+            ? votes.whenOnDisk(request.getLeaderTerm()).thenApply(_ -> reply)
+            : CompletableFuture.completedFuture(reply));
   }
 
   /** If this throws, the leader resends the snapshot. */

@@ -120,9 +120,8 @@ public final class SpaceAlarms {
 
   private static boolean hasPut(List<RequestOp> operations) {
     return operations.stream()
-        .anyMatch(
-            operation ->
-                operation.hasRequestPut()
-                    || (operation.hasRequestTxn() && hasPut(operation.getRequestTxn())));
+        .anyMatch(operation ->
+            operation.hasRequestPut()
+                || (operation.hasRequestTxn() && hasPut(operation.getRequestTxn())));
   }
 }

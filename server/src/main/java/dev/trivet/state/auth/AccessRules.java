@@ -233,10 +233,9 @@ public final class AccessRules {
       return Grants.of(
           roles.stream()
               .flatMap(role -> role.getKeyPermissionsList().stream())
-              .filter(
-                  permission ->
-                      permission.getPermType() == wanted
-                          || permission.getPermType() == Permission.Type.READWRITE)
+              .filter(permission ->
+                  permission.getPermType() == wanted
+                      || permission.getPermType() == Permission.Type.READWRITE)
               .toList());
     }
   }

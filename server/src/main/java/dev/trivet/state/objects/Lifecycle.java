@@ -63,11 +63,10 @@ public final class Lifecycle {
 
   public boolean isDue(Upload upload) {
     return rules.stream()
-        .anyMatch(
-            rule ->
-                rule.getAbortUploadDays() > 0
-                    && upload.getKey().startsWith(rule.getPrefix())
-                    && isOver(upload.getCreatedMillis(), rule.getAbortUploadDays()));
+        .anyMatch(rule ->
+            rule.getAbortUploadDays() > 0
+                && upload.getKey().startsWith(rule.getPrefix())
+                && isOver(upload.getCreatedMillis(), rule.getAbortUploadDays()));
   }
 
   /** Whether a version is to be deleted. For the current one that may mean a delete marker. */

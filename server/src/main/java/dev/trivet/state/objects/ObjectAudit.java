@@ -124,12 +124,11 @@ public final class ObjectAudit {
         part ->
             isFound[0] |=
                 part.getPiecesList().stream()
-                    .anyMatch(
-                        piece ->
-                            isSelected.test(
-                                ExtentId.of(piece.getExtent().getId()),
-                                piece.getOffset(),
-                                piece.getLength())));
+                    .anyMatch(piece ->
+                        isSelected.test(
+                            ExtentId.of(piece.getExtent().getId()),
+                            piece.getOffset(),
+                            piece.getLength())));
     return isFound[0];
   }
 

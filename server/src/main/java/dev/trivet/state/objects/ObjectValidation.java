@@ -57,15 +57,14 @@ public final class ObjectValidation {
     if (tags.size() > MAX_TAGS) {
       throw ErrorCode.INVALID_TAG.exception("an object has at most 10 tags, got " + tags.size());
     }
-    tags.forEach(
-        (key, value) -> {
-          if (key.isEmpty()
-              || key.length() > MAX_TAG_KEY_LENGTH
-              || value.length() > MAX_TAG_VALUE_LENGTH) {
-            throw ErrorCode.INVALID_TAG.exception(
-                "a tag's key has 1 to 128 characters, and its value at most 256");
-          }
-        });
+    tags.forEach((key, value) -> {
+      if (key.isEmpty()
+          || key.length() > MAX_TAG_KEY_LENGTH
+          || value.length() > MAX_TAG_VALUE_LENGTH) {
+        throw ErrorCode.INVALID_TAG.exception(
+            "a tag's key has 1 to 128 characters, and its value at most 256");
+      }
+    });
   }
 
   static void requireValid(Content content) {

@@ -120,10 +120,8 @@ public final class StandbyBucket {
     Manifest manifest = ObjectRows.manifest(row);
     manifest
         .getExtentsList()
-        .forEach(
-            extent ->
-                ExtentReferences.retain(
-                    context, ExtentId.of(extent.getId()), extent.getSizeBytes()));
+        .forEach(extent ->
+            ExtentReferences.retain(context, ExtentId.of(extent.getId()), extent.getSizeBytes()));
     if (manifest.getPartsId() != 0) {
       Parts.countReferences(context.rows(), manifest.getPartsId(), 1);
     }

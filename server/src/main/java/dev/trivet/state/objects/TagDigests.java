@@ -25,10 +25,8 @@ public final class TagDigests {
     Manifest object = Versions.find(rows, name.getBucket(), name.getKey(), name.getVersionId());
     Map<String, String> tags = object == null ? Map.of() : new TreeMap<>(object.getTagsMap());
     MessageDigest digest = Digests.sha256();
-    tags.forEach(
-        (key, value) ->
-            digest.update(
-                (key.length() + ":" + key + value.length() + ":" + value).getBytes(UTF_8)));
+    tags.forEach((key, value) ->
+        digest.update((key.length() + ":" + key + value.length() + ":" + value).getBytes(UTF_8)));
     return EvaluatedTags.newBuilder()
         .setObject(name)
         .setDigest(ByteString.copyFrom(digest.digest()))

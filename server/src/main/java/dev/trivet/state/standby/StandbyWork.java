@@ -205,10 +205,9 @@ public final class StandbyWork {
       long volume = ByteBuffer.wrap(key).getLong();
       // A pack of small objects has no owner.
       extentOf(row)
-          .ifPresent(
-              id ->
-                  ExtentReferences.retainRestored(
-                      context, id, SmallObjects.isPseudoVolume(volume) ? 0 : volume));
+          .ifPresent(id ->
+              ExtentReferences.retainRestored(
+                  context, id, SmallObjects.isPseudoVolume(volume) ? 0 : volume));
     } else {
       StandbyBucket.retain(context, row);
     }

@@ -185,10 +185,9 @@ public final class SessionCommands {
     if (command.getWorkloadsCount() > MAX_WORKLOADS
         || command.getSerializedSize() > MAX_DESCRIPTION_BYTES
         || command.getWorkloadsList().stream()
-            .anyMatch(
-                each ->
-                    each.getService().length() > MAX_WORKLOAD_NAME_CHARS
-                        || each.getContainer().length() > MAX_WORKLOAD_NAME_CHARS)) {
+            .anyMatch(each ->
+                each.getService().length() > MAX_WORKLOAD_NAME_CHARS
+                    || each.getContainer().length() > MAX_WORKLOAD_NAME_CHARS)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a session has at most "
               + MAX_WORKLOADS
@@ -303,9 +302,8 @@ public final class SessionCommands {
     boolean isFull = sessions.size() == MountTable.MAX_MOUNTS;
     List<SessionRecord> ending =
         sessions.stream()
-            .filter(
-                each ->
-                    isOver(context, each) || (isFull && isReplaceable(context, each, competitor)))
+            .filter(each ->
+                isOver(context, each) || (isFull && isReplaceable(context, each, competitor)))
             .toList();
     if (isFull && ending.isEmpty() && FencingRules.areEnabled(context)) {
       // Readers must not keep a writer out by taking every place.

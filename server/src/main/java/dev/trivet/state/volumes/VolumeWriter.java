@@ -453,13 +453,12 @@ final class VolumeWriter implements NameRules.Tree {
   void finish() {
     sharing = null;
     deferred.forEach((number, ranges) -> ranges.storeIn(inode(number)));
-    inodes.forEach(
-        (number, inode) -> {
-          rows.put(Table.INODE, VolumeRows.pair(id(), number), inode.build().toByteArray());
-          if (DeferredRanges.existIn(inode)) {
-            VolumeGarbageCollector.deferred(context, id(), number);
-          }
-        });
+    inodes.forEach((number, inode) -> {
+      rows.put(Table.INODE, VolumeRows.pair(id(), number), inode.build().toByteArray());
+      if (DeferredRanges.existIn(inode)) {
+        VolumeGarbageCollector.deferred(context, id(), number);
+      }
+    });
     byte[] row = volume.build().toByteArray();
     if (!Arrays.equals(row, context.rows().get(Table.VOLUME, VolumeRows.number(id())))) {
       context.rows().put(Table.VOLUME, VolumeRows.number(id()), row);

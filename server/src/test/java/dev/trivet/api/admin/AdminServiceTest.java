@@ -59,10 +59,9 @@ final class AdminServiceTest {
   void aFollowerHandsAChangeToTheLeaderAndNamesItInTheResponse() {
     ApiNode leader = cluster.leader();
 
-    assertThatThrownBy(
-            () ->
-                AdminGrpc.newBlockingStub(cluster.follower(0).channel)
-                    .addMember(AddMemberRequest.newBuilder().setName("n9").build()))
+    assertThatThrownBy(() ->
+            AdminGrpc.newBlockingStub(cluster.follower(0).channel)
+                .addMember(AddMemberRequest.newBuilder().setName("n9").build()))
         .isInstanceOfSatisfying(
             StatusRuntimeException.class,
             e -> {

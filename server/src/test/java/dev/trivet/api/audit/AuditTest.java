@@ -50,10 +50,8 @@ final class AuditTest {
                   .build());
       assertThatThrownBy(() -> KVGrpc.newBlockingStub(alice).deleteRange(range))
           .hasMessageContaining("permission denied");
-      assertThatThrownBy(
-              () ->
-                  AuthGrpc.newBlockingStub(alice)
-                      .authDisable(AuthDisableRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              AuthGrpc.newBlockingStub(alice).authDisable(AuthDisableRequest.getDefaultInstance()))
           .hasMessageContaining("permission denied");
       assertThatThrownBy(() -> MonitoredNode.audit(alice))
           .hasMessageContaining("permission denied");

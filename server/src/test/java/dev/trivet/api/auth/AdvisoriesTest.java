@@ -134,23 +134,21 @@ final class AdvisoriesTest {
     assertDenied(() -> user.txn(txn(RequestOp.newBuilder().setRequestTxn(steals).build())));
     assertDenied(() -> user.txn(txn(RequestOp.newBuilder().setRequestTxn(writes).build())));
     // The branch that is not taken counts too.
-    assertDenied(
-        () ->
-            user.txn(
-                TxnRequest.newBuilder()
-                    .addFailure(RequestOp.newBuilder().setRequestTxn(writes))
-                    .build()));
+    assertDenied(() ->
+        user.txn(
+            TxnRequest.newBuilder()
+                .addFailure(RequestOp.newBuilder().setRequestTxn(writes))
+                .build()));
     // A compare reveals the value that it tests.
-    assertDenied(
-        () ->
-            user.txn(
-                txn(
-                    RequestOp.newBuilder()
-                        .setRequestTxn(
-                            TxnRequest.newBuilder()
-                                .addCompare(
-                                    Compare.newBuilder().setKey(ByteString.copyFromUtf8("secret"))))
-                        .build())));
+    assertDenied(() ->
+        user.txn(
+            txn(
+                RequestOp.newBuilder()
+                    .setRequestTxn(
+                        TxnRequest.newBuilder()
+                            .addCompare(
+                                Compare.newBuilder().setKey(ByteString.copyFromUtf8("secret"))))
+                    .build())));
     assertThat(
             user.txn(
                     txn(
@@ -190,10 +188,9 @@ final class AdvisoriesTest {
     assertDenied(() -> user.put(put("tenant/a").setLease(foreign).build()));
     assertDenied(() -> user.txn(txn(operation(put("tenant/a").setLease(foreign).build()))));
     assertDenied(() -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(foreign).build()));
-    assertDenied(
-        () ->
-            leases.leaseTimeToLive(
-                LeaseTimeToLiveRequest.newBuilder().setID(foreign).setKeys(true).build()));
+    assertDenied(() ->
+        leases.leaseTimeToLive(
+            LeaseTimeToLiveRequest.newBuilder().setID(foreign).setKeys(true).build()));
 
     long own = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
     var _ = user.put(put("tenant/a").setLease(own).build());

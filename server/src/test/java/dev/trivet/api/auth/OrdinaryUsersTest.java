@@ -53,10 +53,9 @@ final class OrdinaryUsersTest {
     AlarmRequest request =
         AlarmRequest.newBuilder().setAction(action).setAlarm(AlarmType.NOSPACE).build();
 
-    AdvisoriesTest.assertDenied(
-        () ->
-            MaintenanceGrpc.newBlockingStub(GuardedCluster.as(cluster.nodes.leader(), name))
-                .alarm(request));
+    AdvisoriesTest.assertDenied(() ->
+        MaintenanceGrpc.newBlockingStub(GuardedCluster.as(cluster.nodes.leader(), name))
+            .alarm(request));
   }
 
   @Test

@@ -29,12 +29,11 @@ final class PasswordsTest {
       HashedPassword stored = passwords.hash("right").get();
       List<CompletableFuture<Boolean>> flood = new ArrayList<>();
       from("192.0.2.1")
-          .run(
-              () -> {
-                for (int i = 0; i < 200; i++) {
-                  flood.add(passwords.isRight("wrong", stored));
-                }
-              });
+          .run(() -> {
+            for (int i = 0; i < 200; i++) {
+              flood.add(passwords.isRight("wrong", stored));
+            }
+          });
 
       CompletableFuture<Boolean> login =
           from("192.0.2.2").call(() -> passwords.isRight("right", stored));
@@ -86,15 +85,14 @@ final class PasswordsTest {
       await()
           .atMost(Duration.ofMinutes(2))
           .ignoreExceptions()
-          .until(
-              () -> {
-                CompletableFuture<Boolean> check;
-                try (Context.CancellableContext call = Context.ROOT.withCancellation()) {
-                  check = call.call(() -> passwords.isRight("right", stored));
-                  Thread.sleep(2);
-                }
-                return !check.isDone() && check.get();
-              });
+          .until(() -> {
+            CompletableFuture<Boolean> check;
+            try (Context.CancellableContext call = Context.ROOT.withCancellation()) {
+              check = call.call(() -> passwords.isRight("right", stored));
+              Thread.sleep(2);
+            }
+            return !check.isDone() && check.get();
+          });
 
       assertThat(passwords.isRight("wrong", stored).get()).isFalse();
       try (Context.CancellableContext gone = Context.ROOT.withCancellation()) {

@@ -137,20 +137,16 @@ final class SignedTokensTest {
           .atMost(ApiCluster.PATIENCE)
           .until(() -> authRevision(node) == authRevision(cluster.leader()));
       assertThatThrownBy(() -> get(node, token)).hasMessage(OLD);
-      assertThatThrownBy(
-              () ->
-                  KVGrpc.newBlockingStub(channel)
-                      .put(PutRequest.newBuilder().setKey(bytes("k")).build()))
+      assertThatThrownBy(() ->
+              KVGrpc.newBlockingStub(channel)
+                  .put(PutRequest.newBuilder().setKey(bytes("k")).build()))
           .hasMessage(OLD);
-      assertThatThrownBy(
-              () ->
-                  LeaseGrpc.newBlockingStub(channel)
-                      .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
+      assertThatThrownBy(() ->
+              LeaseGrpc.newBlockingStub(channel)
+                  .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()))
           .hasMessage(OLD);
-      assertThatThrownBy(
-              () ->
-                  AuthGrpc.newBlockingStub(channel)
-                      .userList(AuthUserListRequest.getDefaultInstance()))
+      assertThatThrownBy(() ->
+              AuthGrpc.newBlockingStub(channel).userList(AuthUserListRequest.getDefaultInstance()))
           .hasMessage(OLD);
       WatchResponse watch = AdvisoriesTest.firstOfWatch(channel, "k", "");
       assertThat(watch.getCreated() && watch.getCanceled()).isTrue();

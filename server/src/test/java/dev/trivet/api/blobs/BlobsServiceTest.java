@@ -126,14 +126,13 @@ final class BlobsServiceTest {
         .satisfies(e -> assertThat(nameIn(e)).isEqualTo("PRECONDITION_FAILED"));
     Manifest second = put(header("p").setPrecondition(isFirst).build(), bytes(size), 1 << 16);
     assertThat(second.getVersion()).isGreaterThan(first.getVersion());
-    assertThatThrownBy(
-            () ->
-                leader.deleteBlob(
-                    DeleteBlobRequest.newBuilder()
-                        .setBucket(bucket)
-                        .setKey("p")
-                        .setPrecondition(isFirst)
-                        .build()))
+    assertThatThrownBy(() ->
+            leader.deleteBlob(
+                DeleteBlobRequest.newBuilder()
+                    .setBucket(bucket)
+                    .setKey("p")
+                    .setPrecondition(isFirst)
+                    .build()))
         .satisfies(e -> assertThat(nameIn(e)).isEqualTo("PRECONDITION_FAILED"));
     assertThat(head("p")).isEqualTo(second);
   }

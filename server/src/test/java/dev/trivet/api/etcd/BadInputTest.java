@@ -190,25 +190,21 @@ final class BadInputTest {
 
   @Test
   void unknownNamesOfEnumsAreRejected() {
-    assertThatThrownBy(
-            () ->
-                keys.range(
-                    RangeRequest.newBuilder().setKey(text("bad/e")).setSortTargetValue(9).build()))
+    assertThatThrownBy(() ->
+            keys.range(
+                RangeRequest.newBuilder().setKey(text("bad/e")).setSortTargetValue(9).build()))
         .hasMessage("INVALID_ARGUMENT: etcdserver: invalid sort option");
-    assertThatThrownBy(
-            () ->
-                keys.range(
-                    RangeRequest.newBuilder().setKey(text("bad/e")).setSortOrderValue(9).build()))
+    assertThatThrownBy(() ->
+            keys.range(
+                RangeRequest.newBuilder().setKey(text("bad/e")).setSortOrderValue(9).build()))
         .hasMessage("INVALID_ARGUMENT: etcdserver: invalid sort option");
     assertThat(
-            codeOf(
-                () ->
-                    keys.txn(
-                        TxnRequest.newBuilder()
-                            .addCompare(
-                                Compare.newBuilder().setKey(text("bad/e")).setTargetValue(9))
-                            .addSuccess(RequestOp.newBuilder().setRequestPut(put("bad/e")))
-                            .build())))
+            codeOf(() ->
+                keys.txn(
+                    TxnRequest.newBuilder()
+                        .addCompare(Compare.newBuilder().setKey(text("bad/e")).setTargetValue(9))
+                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("bad/e")))
+                        .build())))
         .isEqualTo(Status.Code.INVALID_ARGUMENT);
   }
 

@@ -47,12 +47,11 @@ final class BusyProgressTest {
       PutRequest put =
           PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("busy/" + i % 2)).build();
       writers.add(
-          Thread.startVirtualThread(
-              () -> {
-                while (!isOver) {
-                  written.accumulateAndGet(keys.put(put).getHeader().getRevision(), Math::max);
-                }
-              }));
+          Thread.startVirtualThread(() -> {
+            while (!isOver) {
+              written.accumulateAndGet(keys.put(put).getHeader().getRevision(), Math::max);
+            }
+          }));
     }
   }
 

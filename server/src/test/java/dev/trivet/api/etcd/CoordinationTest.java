@@ -76,11 +76,10 @@ final class CoordinationTest {
         .isEqualTo("lock/a/" + Long.toHexString(other));
     assertThat(keysUnder("lock/a/"))
         .singleElement()
-        .satisfies(
-            kv -> {
-              assertThat(kv.getLease()).isEqualTo(other);
-              assertThat(kv.getValue()).isEqualTo(ByteString.EMPTY);
-            });
+        .satisfies(kv -> {
+          assertThat(kv.getLease()).isEqualTo(other);
+          assertThat(kv.getValue()).isEqualTo(ByteString.EMPTY);
+        });
   }
 
   @Test

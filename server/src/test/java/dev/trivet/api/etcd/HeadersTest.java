@@ -135,14 +135,13 @@ final class HeadersTest {
 
   private void assertWhole(List<? extends Message> answers) {
     assertThat(answers)
-        .allSatisfy(
-            answer -> {
-              ResponseHeader header =
-                  (ResponseHeader)
-                      answer.getField(answer.getDescriptorForType().findFieldByName("header"));
-              assertThat(header.getClusterId()).isEqualTo(0xc1);
-              assertThat(header.getMemberId()).isEqualTo(node.self.id());
-              assertThat(header.getRaftTerm()).isPositive();
-            });
+        .allSatisfy(answer -> {
+          ResponseHeader header =
+              (ResponseHeader)
+                  answer.getField(answer.getDescriptorForType().findFieldByName("header"));
+          assertThat(header.getClusterId()).isEqualTo(0xc1);
+          assertThat(header.getMemberId()).isEqualTo(node.self.id());
+          assertThat(header.getRaftTerm()).isPositive();
+        });
   }
 }

@@ -96,13 +96,10 @@ final class LearnerInterceptorTest {
         .isTrue();
     assertRefused(() -> keys.range(RangeRequest.getDefaultInstance()));
     assertRefused(() -> keys.put(PutRequest.getDefaultInstance()));
-    assertRefused(
-        () ->
-            LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.getDefaultInstance()));
-    assertRefused(
-        () ->
-            ClusterGrpc.newBlockingStub(channel)
-                .memberList(MemberListRequest.getDefaultInstance()));
+    assertRefused(() ->
+        LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.getDefaultInstance()));
+    assertRefused(() ->
+        ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance()));
     assertRefused(
         () -> AuthGrpc.newBlockingStub(channel).authStatus(AuthStatusRequest.getDefaultInstance()));
   }

@@ -84,11 +84,8 @@ final class LeaseEnd {
     stream.onCompleted();
     long base = last;
     return events(inbox.messages()).stream()
-        .map(
-            event ->
-                event.getKv().getKey().toStringUtf8()
-                    + " +"
-                    + (event.getKv().getModRevision() - base))
+        .map(event ->
+            event.getKv().getKey().toStringUtf8() + " +" + (event.getKv().getModRevision() - base))
         .toList();
   }
 

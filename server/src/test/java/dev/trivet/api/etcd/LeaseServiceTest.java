@@ -122,11 +122,10 @@ final class LeaseServiceTest {
         .hasSize(LEASES * RENEWALS_EACH)
         .filteredOn(answer -> answer.getTTL() > 0)
         .isNotEmpty()
-        .allSatisfy(
-            answer ->
-                assertThat(answer.getHeader().getRevision())
-                    .isPositive()
-                    .isLessThan(goneAt.get(answer.getID())));
+        .allSatisfy(answer ->
+            assertThat(answer.getHeader().getRevision())
+                .isPositive()
+                .isLessThan(goneAt.get(answer.getID())));
   }
 
   @Test
@@ -137,13 +136,12 @@ final class LeaseServiceTest {
 
     await()
         .atMost(ApiCluster.PATIENCE)
-        .until(
-            () -> {
-              LeaseTimeToLiveResponse told =
-                  leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build());
-              assertThat(told.getGrantedTTL()).isEqualTo(2);
-              return told.getTTL() == 0;
-            });
+        .until(() -> {
+          LeaseTimeToLiveResponse told =
+              leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build());
+          assertThat(told.getGrantedTTL()).isEqualTo(2);
+          return told.getTTL() == 0;
+        });
 
     assertThat(Duration.ofNanos(System.nanoTime() - granted)).isGreaterThan(Duration.ofSeconds(1));
   }

@@ -206,12 +206,11 @@ final class MaintenanceServiceTest {
                     .memberList(MemberListRequest.getDefaultInstance())
                     .getHeader(),
                 leader.defragment(DefragmentRequest.getDefaultInstance()).getHeader()))
-        .allSatisfy(
-            header -> {
-              assertThat(header.getMemberId()).isEqualTo(cluster.leader().self.id());
-              assertThat(header.getRaftTerm()).isPositive();
-              assertThat(header.getRevision()).isZero();
-            });
+        .allSatisfy(header -> {
+          assertThat(header.getMemberId()).isEqualTo(cluster.leader().self.id());
+          assertThat(header.getRaftTerm()).isPositive();
+          assertThat(header.getRevision()).isZero();
+        });
     assertThat(leader.alarm(AlarmRequest.getDefaultInstance()).getHeader().getRevision())
         .isPositive();
   }
@@ -266,10 +265,9 @@ final class MaintenanceServiceTest {
   }
 
   private String downgrade(DowngradeAction action, String version) {
-    return answer(
-        () ->
-            leader.downgrade(
-                DowngradeRequest.newBuilder().setAction(action).setVersion(version).build()));
+    return answer(() ->
+        leader.downgrade(
+            DowngradeRequest.newBuilder().setAction(action).setVersion(version).build()));
   }
 
   private void raise(AlarmType type, AlarmAction action) {
@@ -280,14 +278,13 @@ final class MaintenanceServiceTest {
 
   private List<HashKVResponse> hashes(long revision) {
     return cluster.nodes.stream()
-        .map(
-            node -> {
-              // Makes a node that lags catch up first.
-              var _ =
-                  KVGrpc.newBlockingStub(node.channel)
-                      .range(RangeRequest.newBuilder().setKey(text("hash/a")).build());
-              return hash(node, revision);
-            })
+        .map(node -> {
+          // Makes a node that lags catch up first.
+          var _ =
+              KVGrpc.newBlockingStub(node.channel)
+                  .range(RangeRequest.newBuilder().setKey(text("hash/a")).build());
+          return hash(node, revision);
+        })
         .toList();
   }
 

@@ -115,10 +115,9 @@ final class MinorityTest {
           () -> members.memberList(MemberListRequest.newBuilder().setLinearizable(true).build()));
       assertThat(members.memberList(MemberListRequest.getDefaultInstance()).getMembersList())
           .hasSize(3);
-      assertUnavailable(
-          () ->
-              keys.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader()))
-                  .range(stale));
+      assertUnavailable(() ->
+          keys.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(hasLeader()))
+              .range(stale));
       assertThat(status(alone, "/readyz")).isEqualTo(503);
       assertThat(status(alone, "/health")).isEqualTo(503);
       assertThat(status(alone, "/health?serializable=true")).isEqualTo(200);

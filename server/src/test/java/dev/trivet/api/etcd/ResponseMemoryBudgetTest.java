@@ -46,13 +46,12 @@ final class ResponseMemoryBudgetTest {
   @Test
   void aResponseLargerThanTheBudgetIsRejectedAndItsMemoryReleased() {
     for (int i = 0; i < 2; i++) {
-      assertThatThrownBy(
-              () ->
-                  answer(
-                      new Inbox<>(),
-                      _ -> {
-                        throw ErrorCode.RESPONSE_TOO_LARGE.exception();
-                      }))
+      assertThatThrownBy(() ->
+              answer(
+                  new Inbox<>(),
+                  _ -> {
+                    throw ErrorCode.RESPONSE_TOO_LARGE.exception();
+                  }))
           .hasMessage(ErrorCode.RESPONSE_TOO_LARGE.text());
     }
   }

@@ -201,9 +201,8 @@ final class WatchServiceTest {
     inbox.awaitCount(2);
     long revision = put("watch/elsewhere");
 
-    inbox.awaitThat(
-        all ->
-            all.stream().anyMatch(m -> !m.getCreated() && m.getHeader().getRevision() >= revision));
+    inbox.awaitThat(all ->
+        all.stream().anyMatch(m -> !m.getCreated() && m.getHeader().getRevision() >= revision));
     assertThat(of(1)).hasSize(1);
     assertThat(eventsIn(inbox.messages())).isEmpty();
   }

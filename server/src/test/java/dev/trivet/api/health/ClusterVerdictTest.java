@@ -316,14 +316,13 @@ final class ClusterVerdictTest {
     assertThat(verdict.getLevel()).isEqualTo(Level.WARNING);
     assertThat(verdict.getFindingsList())
         .singleElement()
-        .satisfies(
-            finding -> {
-              assertThat(finding.getKind()).isEqualTo(Finding.Kind.DUTY_OVERDUE);
-              assertThat(finding.getText())
-                  .isEqualTo(
-                      "Background work on n2 is overdue: a keeps failing (IOException), b has stalled, c has stalled and 2 more");
-              assertThat(finding.getNextStep()).contains("--duties", "n2");
-            });
+        .satisfies(finding -> {
+          assertThat(finding.getKind()).isEqualTo(Finding.Kind.DUTY_OVERDUE);
+          assertThat(finding.getText())
+              .isEqualTo(
+                  "Background work on n2 is overdue: a keeps failing (IOException), b has stalled, c has stalled and 2 more");
+          assertThat(finding.getNextStep()).contains("--duties", "n2");
+        });
   }
 
   private static ClusterStatusResponse.Builder spread(String members, String sets) {

@@ -31,22 +31,20 @@ final class ClusterEventsTest {
       ApiNode observer = cluster.follower(0);
       ApiNode other = cluster.follower(1);
       var _ =
-          cluster.whenLed(
-              () ->
-                  MaintenanceGrpc.newBlockingStub(first.channel)
-                      .alarm(
-                          AlarmRequest.newBuilder()
-                              .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                              .setAlarm(AlarmType.CORRUPT)
-                              .setMemberID(other.self.id())
-                              .build()));
+          cluster.whenLed(() ->
+              MaintenanceGrpc.newBlockingStub(first.channel)
+                  .alarm(
+                      AlarmRequest.newBuilder()
+                          .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                          .setAlarm(AlarmType.CORRUPT)
+                          .setMemberID(other.self.id())
+                          .build()));
       awaitEvent(observer, "the CORRUPT alarm of " + other.self.name() + " was raised");
       await()
           .atMost(PATIENCE)
-          .untilAsserted(
-              () ->
-                  assertThat(MonitoredNode.audit(observer.channel))
-                      .anyMatch(line -> line.contains("action=Maintenance/Alarm result=OK")));
+          .untilAsserted(() ->
+              assertThat(MonitoredNode.audit(observer.channel))
+                  .anyMatch(line -> line.contains("action=Maintenance/Alarm result=OK")));
 
       cluster.stop(first);
       await().atMost(PATIENCE).until(() -> observer.isLeader() || other.isLeader());
@@ -58,10 +56,9 @@ final class ClusterEventsTest {
       await()
           .atMost(PATIENCE)
           .until(() -> Scrape.of(observer.self.clientAddress()).sum("trivet_has_leader") == 0);
-      assertThatThrownBy(
-              () ->
-                  KVGrpc.newBlockingStub(observer.channel)
-                      .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build()))
+      assertThatThrownBy(() ->
+              KVGrpc.newBlockingStub(observer.channel)
+                  .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build()))
           .hasMessageContaining("no leader");
       awaitEvent(observer, "there is no leader");
       Scrape scrape = Scrape.of(observer.self.clientAddress());
@@ -83,12 +80,11 @@ final class ClusterEventsTest {
   private static void awaitEvent(ApiNode node, String text) {
     await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () ->
-                assertThat(
-                        MonitorGrpc.newBlockingStub(node.channel)
-                            .getEvents(GetEventsRequest.getDefaultInstance())
-                            .getEventsList())
-                    .anyMatch(event -> event.getText().endsWith(text)));
+        .untilAsserted(() ->
+            assertThat(
+                    MonitorGrpc.newBlockingStub(node.channel)
+                        .getEvents(GetEventsRequest.getDefaultInstance())
+                        .getEventsList())
+                .anyMatch(event -> event.getText().endsWith(text)));
   }
 }

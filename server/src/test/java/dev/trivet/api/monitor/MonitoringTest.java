@@ -82,10 +82,9 @@ final class MonitoringTest {
       create(node.anonymous(), "vol-" + i, i == 100 ? 1 << 20 : 0);
     }
     use(node.anonymous(), "vol-7");
-    assertThatThrownBy(
-            () ->
-                BlobsGrpc.newBlockingStub(node.anonymous())
-                    .listBlobs(ListBlobsRequest.newBuilder().setBucket("invented").build()))
+    assertThatThrownBy(() ->
+            BlobsGrpc.newBlockingStub(node.anonymous())
+                .listBlobs(ListBlobsRequest.newBuilder().setBucket("invented").build()))
         .hasMessageContaining("NOT_FOUND");
 
     Scrape open = node.scrape();
@@ -117,10 +116,9 @@ final class MonitoringTest {
     assertThat(volumesIn(alice)).containsExactly("alices");
     assertThatThrownBy(() -> volumesIn(node.anonymous()))
         .hasMessageContaining("user name is empty");
-    assertThatThrownBy(
-            () ->
-                MonitorGrpc.newBlockingStub(alice)
-                    .getDiagnostics(GetDiagnosticsRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            MonitorGrpc.newBlockingStub(alice)
+                .getDiagnostics(GetDiagnosticsRequest.getDefaultInstance()))
         .hasMessageContaining("permission denied");
   }
 

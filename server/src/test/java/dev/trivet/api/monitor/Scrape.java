@@ -29,9 +29,8 @@ public record Scrape(String text) {
   public double sum(String name, String... labels) {
     return text.lines()
         .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
-        .filter(
-            line ->
-                Stream.of(labels).allMatch(each -> line.contains(each.replace("=", "=\"") + '"')))
+        .filter(line ->
+            Stream.of(labels).allMatch(each -> line.contains(each.replace("=", "=\"") + '"')))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
         .sum();
   }

@@ -134,11 +134,10 @@ final class ConsoleBucketSettingsTest {
                 "SetVersioning",
                 ",'versioning':'ENABLED'",
                 s3 ->
-                    s3.putBucketVersioning(
-                        put ->
-                            put.bucket(bucket)
-                                .versioningConfiguration(
-                                    wanted -> wanted.status(BucketVersioningStatus.ENABLED)))));
+                    s3.putBucketVersioning(put ->
+                        put.bucket(bucket)
+                            .versioningConfiguration(
+                                wanted -> wanted.status(BucketVersioningStatus.ENABLED)))));
     rootS3.putBucketPolicy(put -> put.bucket(bucket).policy(policy));
 
     for (String user : USERS) {

@@ -122,36 +122,35 @@ final class EndOfRightsTest {
                         .startsWith(NodeCalls.OK));
     BlockingQueue<String> unrelated = watch(root, "unrelated");
 
-    endings.forEach(
-        (user, ending) -> {
-          String cookie = addReader(user);
-          Channel channel = calls.withToken(NodeCalls.tokenIn(cookie));
-          String put = "key: '" + user + "/1' value: 'v'";
-          succeed(root, KVGrpc.getPutMethod(), put);
-          BlockingQueue<String> watch = watch(channel, user + "/1");
-          BlockingQueue<String> observer =
-              NodeCalls.open(
-                  channel,
-                  ElectionGrpc.getObserveMethod(),
-                  NodeCalls.request(ElectionGrpc.getObserveMethod(), "name: '" + user + "'"));
-          assertThat(next(observer)).startsWith(NodeCalls.OK);
+    endings.forEach((user, ending) -> {
+      String cookie = addReader(user);
+      Channel channel = calls.withToken(NodeCalls.tokenIn(cookie));
+      String put = "key: '" + user + "/1' value: 'v'";
+      succeed(root, KVGrpc.getPutMethod(), put);
+      BlockingQueue<String> watch = watch(channel, user + "/1");
+      BlockingQueue<String> observer =
+          NodeCalls.open(
+              channel,
+              ElectionGrpc.getObserveMethod(),
+              NodeCalls.request(ElectionGrpc.getObserveMethod(), "name: '" + user + "'"));
+      assertThat(next(observer)).startsWith(NodeCalls.OK);
 
-          ending.accept(cookie);
-          succeed(root, KVGrpc.getPutMethod(), put);
+      ending.accept(cookie);
+      succeed(root, KVGrpc.getPutMethod(), put);
 
-          assertThat(next(watch)).as(user).startsWith(RECONNECT);
-          assertThat(next(observer)).as(user).startsWith("PERMISSION_DENIED");
-          assertThat(
-                  calls.http(
-                      "POST",
-                      "/ui/api/KV/Range",
-                      cookie,
-                      "{\"key\":\"%s\"}"
-                          .formatted(
-                              Base64.getEncoder().encodeToString((user + "/1").getBytes(UTF_8)))))
-              .as(user)
-              .matches("40[13] .*");
-        });
+      assertThat(next(watch)).as(user).startsWith(RECONNECT);
+      assertThat(next(observer)).as(user).startsWith("PERMISSION_DENIED");
+      assertThat(
+              calls.http(
+                  "POST",
+                  "/ui/api/KV/Range",
+                  cookie,
+                  "{\"key\":\"%s\"}"
+                      .formatted(
+                          Base64.getEncoder().encodeToString((user + "/1").getBytes(UTF_8)))))
+          .as(user)
+          .matches("40[13] .*");
+    });
 
     succeed(root, KVGrpc.getPutMethod(), "key: 'unrelated'");
     assertThat(next(unrelated)).startsWith(NodeCalls.OK).contains("events");
@@ -218,16 +217,15 @@ final class EndOfRightsTest {
             Map.entry(WebhooksGrpc.getGetEventRulesMethod(), "BUCKET"),
             Map.entry(WebhooksGrpc.getSetEventRulesMethod(), "BUCKET"));
 
-    requests.forEach(
-        (method, text) -> {
-          String request =
-              text.replace("UPLOAD", "OBJECT upload_id: '" + uploadId + "'")
-                  .replace("OBJECT", "BUCKET key: 'closed/a'")
-                  .replace("BUCKET", "bucket: '" + bucket + "'");
-          assertThat(call(alice, method, request))
-              .as(method.getFullMethodName())
-              .contains("the policy of bucket " + bucket + " denies");
-        });
+    requests.forEach((method, text) -> {
+      String request =
+          text.replace("UPLOAD", "OBJECT upload_id: '" + uploadId + "'")
+              .replace("OBJECT", "BUCKET key: 'closed/a'")
+              .replace("BUCKET", "bucket: '" + bucket + "'");
+      assertThat(call(alice, method, request))
+          .as(method.getFullMethodName())
+          .contains("the policy of bucket " + bucket + " denies");
+    });
 
     assertThat(calls.http("GET", "/ui/download/object?key=closed/a&bucket=" + bucket, cookie, ""))
         .startsWith("403");
@@ -283,10 +281,8 @@ final class EndOfRightsTest {
     }
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(MonitoredNode.audit(root))
-                    .anyMatch(line -> line.contains("object-249")));
+        .untilAsserted(() ->
+            assertThat(MonitoredNode.audit(root)).anyMatch(line -> line.contains("object-249")));
     assertThat(MonitoredNode.audit(root))
         .anyMatch(line -> line.contains("audited"))
         .noneMatch(line -> line.contains("object-0"));

@@ -284,18 +284,16 @@ final class EveryCallTest {
 
   @Test
   void noRpcReachesBeyondItsCallersRights() {
-    assertChangesNothing(
-        () ->
-            methods.forEach(
-                (name, method) ->
-                    forEachCaller(
-                        name,
-                        (cookie, target) ->
-                            NodeCalls.next(
-                                NodeCalls.open(
-                                    calls.withToken(NodeCalls.tokenIn(cookie)),
-                                    method,
-                                    request(name, method, target))))));
+    assertChangesNothing(() ->
+        methods.forEach((name, method) ->
+            forEachCaller(
+                name,
+                (cookie, target) ->
+                    NodeCalls.next(
+                        NodeCalls.open(
+                            calls.withToken(NodeCalls.tokenIn(cookie)),
+                            method,
+                            request(name, method, target))))));
   }
 
   @Test
@@ -313,45 +311,42 @@ final class EveryCallTest {
     Map<String, Operation> operations = new TreeMap<>(routes.ofBuckets);
     routes.ofObjects.forEach((route, operation) -> operations.put(route + " /hidden", operation));
 
-    assertChangesNothing(
-        () -> {
-          for (AccessKey key : List.of(AccessKey.getDefaultInstance(), usersKey, bucketKey)) {
-            String listing = s3(key, "GET ", "ListBuckets", "", Map.of());
-            check("ListBuckets", listing, S3_DENIAL, key.getUser().isEmpty());
-            operations.forEach(
-                (route, operation) -> {
-                  check(
-                      operation.name() + " by " + key.getUser(),
-                      s3(key, route, operation.name(), HIDDEN, Map.of()),
-                      S3_DENIAL,
-                      true);
-                  check(
-                      operation.name(),
-                      s3(key, route, operation.name(), MISSING, Map.of()),
-                      S3_DENIAL,
-                      false);
-                });
-            for (String route : List.of("PUT  /copy", "PUT uploadId /copy")) {
-              check(
-                  "copy " + route,
-                  s3(key, route, "Copy", OWN, Map.of("x-amz-copy-source", "/hidden/hidden")),
-                  S3_DENIAL,
-                  true);
-            }
-          }
+    assertChangesNothing(() -> {
+      for (AccessKey key : List.of(AccessKey.getDefaultInstance(), usersKey, bucketKey)) {
+        String listing = s3(key, "GET ", "ListBuckets", "", Map.of());
+        check("ListBuckets", listing, S3_DENIAL, key.getUser().isEmpty());
+        operations.forEach((route, operation) -> {
+          check(
+              operation.name() + " by " + key.getUser(),
+              s3(key, route, operation.name(), HIDDEN, Map.of()),
+              S3_DENIAL,
+              true);
+          check(
+              operation.name(),
+              s3(key, route, operation.name(), MISSING, Map.of()),
+              S3_DENIAL,
+              false);
         });
+        for (String route : List.of("PUT  /copy", "PUT uploadId /copy")) {
+          check(
+              "copy " + route,
+              s3(key, route, "Copy", OWN, Map.of("x-amz-copy-source", "/hidden/hidden")),
+              S3_DENIAL,
+              true);
+        }
+      }
+    });
     assertThat(operations.values())
         .extracting(Operation::name)
         .hasSameElementsAs(Sets.union(OF_THE_KEY, OF_THE_OWNER));
     assertThat(operations.entrySet())
-        .allSatisfy(
-            each -> {
-              String name = each.getValue().name();
-              String outcome = s3(bucketKey, each.getKey(), name, OWN, Map.of());
-              assertThat(S3_DENIAL.matcher(outcome).find())
-                  .as("%s is denied: %s", name, outcome)
-                  .isEqualTo(OF_THE_OWNER.contains(name));
-            });
+        .allSatisfy(each -> {
+          String name = each.getValue().name();
+          String outcome = s3(bucketKey, each.getKey(), name, OWN, Map.of());
+          assertThat(S3_DENIAL.matcher(outcome).find())
+              .as("%s is denied: %s", name, outcome)
+              .isEqualTo(OF_THE_OWNER.contains(name));
+        });
   }
 
   private void callRoute(String path) {
@@ -531,16 +526,15 @@ final class EveryCallTest {
         key.getUser().isEmpty()
             ? unsigned.build()
             : AwsV4HttpSigner.create()
-                .sign(
-                    signing ->
-                        signing
-                            .identity(
-                                AwsCredentialsIdentity.create(
-                                    key.getAccessKeyId(), key.getSecretAccessKey()))
-                            .request(unsigned.build())
-                            .payload(ContentStreamProvider.fromUtf8String(body))
-                            .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                            .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"))
+                .sign(signing ->
+                    signing
+                        .identity(
+                            AwsCredentialsIdentity.create(
+                                key.getAccessKeyId(), key.getSecretAccessKey()))
+                        .request(unsigned.build())
+                        .payload(ContentStreamProvider.fromUtf8String(body))
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"))
                 .request();
     signed.toBuilder()
         .removeHeader("Host")

@@ -103,16 +103,14 @@ final class S3AuthorizationTest {
     assertThat(errorOf(() -> read(logs, other, "k"))).isEqualTo(DENIED);
     assertThat(errorOf(() -> copy(logs, other, "logs-1"))).isEqualTo(DENIED);
     assertThat(
-            errorOf(
-                () ->
-                    logs.uploadPartCopy(
-                        b ->
-                            b.sourceBucket(other)
-                                .sourceKey("k")
-                                .destinationBucket("logs-1")
-                                .destinationKey("k")
-                                .uploadId(upload)
-                                .partNumber(1))))
+            errorOf(() ->
+                logs.uploadPartCopy(b ->
+                    b.sourceBucket(other)
+                        .sourceKey("k")
+                        .destinationBucket("logs-1")
+                        .destinationKey("k")
+                        .uploadId(upload)
+                        .partNumber(1))))
         .isEqualTo(DENIED);
   }
 

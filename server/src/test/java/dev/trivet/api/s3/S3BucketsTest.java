@@ -53,10 +53,8 @@ final class S3BucketsTest {
         .contains(bucket);
     s3.createBucket(create -> create.bucket(bucket));
     assertThat(
-            errorOf(
-                () ->
-                    s3.createBucket(
-                        create -> create.bucket(bucket).objectLockEnabledForBucket(true))))
+            errorOf(() ->
+                s3.createBucket(create -> create.bucket(bucket).objectLockEnabledForBucket(true))))
         .isEqualTo("409 BucketAlreadyOwnedByYou");
     assertThat(errorOf(() -> s3.deleteBucket(delete -> delete.bucket(bucket))))
         .isEqualTo("409 BucketNotEmpty");
@@ -96,27 +94,17 @@ final class S3BucketsTest {
   void retentionAndLegalHoldProtectAVersion() {
     String bucket = "locked";
     s3.createBucket(create -> create.bucket(bucket).objectLockEnabledForBucket(true));
-    s3.putObjectLockConfiguration(
-        put ->
-            put.bucket(bucket)
-                .objectLockConfiguration(
-                    config ->
-                        config
-                            .objectLockEnabled("Enabled")
-                            .rule(
-                                rule ->
-                                    rule.defaultRetention(
-                                        keep -> keep.mode("GOVERNANCE").days(1)))));
+    s3.putObjectLockConfiguration(put ->
+        put.bucket(bucket)
+            .objectLockConfiguration(config ->
+                config
+                    .objectLockEnabled("Enabled")
+                    .rule(rule -> rule.defaultRetention(keep -> keep.mode("GOVERNANCE").days(1)))));
     String version = put(bucket, "x");
     Runnable bypass =
         () ->
-            s3.deleteObject(
-                delete ->
-                    delete
-                        .bucket(bucket)
-                        .key("k")
-                        .versionId(version)
-                        .bypassGovernanceRetention(true));
+            s3.deleteObject(delete ->
+                delete.bucket(bucket).key("k").versionId(version).bypassGovernanceRetention(true));
 
     assertThat(s3.getObjectRetention(get -> get.bucket(bucket).key("k")).retention().modeAsString())
         .isEqualTo("GOVERNANCE");
@@ -147,9 +135,8 @@ final class S3BucketsTest {
             LifecycleRule.builder()
                 .id("old")
                 .status("Disabled")
-                .filter(
-                    filter ->
-                        filter.and(and -> and.prefix("logs/").tags(tag).objectSizeLessThan(9L)))
+                .filter(filter ->
+                    filter.and(and -> and.prefix("logs/").tags(tag).objectSizeLessThan(9L)))
                 .noncurrentVersionExpiration(
                     old -> old.noncurrentDays(3).newerNoncurrentVersions(4))
                 .build());
@@ -176,11 +163,10 @@ final class S3BucketsTest {
             .expiration(expire -> expire.days(30))
             .build();
     for (String size : Arrays.asList("varies_by_storage_class", null, "all_storage_classes_128K")) {
-      s3.putBucketLifecycleConfiguration(
-          put ->
-              put.bucket(bucket)
-                  .transitionDefaultMinimumObjectSize(size)
-                  .lifecycleConfiguration(config -> config.rules(rule)));
+      s3.putBucketLifecycleConfiguration(put ->
+          put.bucket(bucket)
+              .transitionDefaultMinimumObjectSize(size)
+              .lifecycleConfiguration(config -> config.rules(rule)));
 
       assertThat(
               s3.getBucketLifecycleConfiguration(get -> get.bucket(bucket))
@@ -209,12 +195,11 @@ final class S3BucketsTest {
     String bucket = node.newBucket();
     put(bucket, "x");
     Instant copied =
-        s3.copyObject(
-                b ->
-                    b.sourceBucket(bucket)
-                        .sourceKey("k")
-                        .destinationBucket(bucket)
-                        .destinationKey("copy"))
+        s3.copyObject(b ->
+                b.sourceBucket(bucket)
+                    .sourceKey("k")
+                    .destinationBucket(bucket)
+                    .destinationKey("copy"))
             .copyObjectResult()
             .lastModified();
 

@@ -45,11 +45,10 @@ final class S3MonitoringTest {
 
       await().atMost(PATIENCE).until(() -> MonitoredNode.audit(node.grpc()).size() == 5);
       assertThat(MonitoredNode.audit(node.grpc()))
-          .extracting(
-              line ->
-                  line.replaceFirst("access_key_id=\"\\w{20}\" ", "KEY ")
-                      .replace(" from=127.0.0.1 via=", " ")
-                      .replace('"', '\''))
+          .extracting(line ->
+              line.replaceFirst("access_key_id=\"\\w{20}\" ", "KEY ")
+                  .replace(" from=127.0.0.1 via=", " ")
+                  .replace('"', '\''))
           .containsExactly(
               "user='' grpc action=AccessKeys/Create result=OK target_user='alice'",
               "user='alice' s3 action=CreateBucket result=OK KEY bucket='bucket-1'",

@@ -73,17 +73,15 @@ final class S3NotificationsTest {
     String key = "a b/\"ü+.txt";
 
     String etag = put(bucket, key);
-    s3.putObjectTagging(
-        put ->
-            put.bucket(bucket)
-                .key(key)
-                .tagging(
-                    tags ->
-                        tags.tagSet(
-                            software.amazon.awssdk.services.s3.model.Tag.builder()
-                                .key("a")
-                                .value("b")
-                                .build())));
+    s3.putObjectTagging(put ->
+        put.bucket(bucket)
+            .key(key)
+            .tagging(tags ->
+                tags.tagSet(
+                    software.amazon.awssdk.services.s3.model.Tag.builder()
+                        .key("a")
+                        .value("b")
+                        .build())));
     post(bucket, key);
     s3.deleteObject(delete -> delete.bucket(bucket).key(key));
 
@@ -114,15 +112,10 @@ final class S3NotificationsTest {
                     .id("<q>")
                     .queueArn("arn:minio:sqs::forms:webhook")
                     .eventsWithStrings("s3:ObjectCreated:Put")
-                    .filter(
-                        filter ->
-                            filter.key(
-                                key ->
-                                    key.filterRules(
-                                        FilterRule.builder()
-                                            .name("suffix")
-                                            .value(" &.jpg")
-                                            .build())))
+                    .filter(filter ->
+                        filter.key(key ->
+                            key.filterRules(
+                                FilterRule.builder().name("suffix").value(" &.jpg").build())))
                     .build())
             .topicConfigurations(
                 TopicConfiguration.builder()
@@ -192,14 +185,13 @@ final class S3NotificationsTest {
     configure(s3, fast, webhook("fast", ""), "s3:ObjectCreated:*");
     CompletableFuture<Integer> response = new CompletableFuture<>();
     Set<String> waiting = ConcurrentHashMap.newKeySet();
-    receiver.respondWith(
-        request -> {
-          if (!request.target().equals("/slow")) {
-            return 200;
-          }
-          waiting.add(request.body());
-          return response.join();
-        });
+    receiver.respondWith(request -> {
+      if (!request.target().equals("/slow")) {
+        return 200;
+      }
+      waiting.add(request.body());
+      return response.join();
+    });
 
     put(slow, "key");
     await().until(() -> !waiting.isEmpty());
@@ -253,9 +245,7 @@ final class S3NotificationsTest {
   private static void configure(S3Client client, String bucket, String arn, String... events) {
     QueueConfiguration rule =
         QueueConfiguration.builder().queueArn(arn).eventsWithStrings(events).build();
-    client.putBucketNotificationConfiguration(
-        put ->
-            put.bucket(bucket)
-                .notificationConfiguration(config -> config.queueConfigurations(rule)));
+    client.putBucketNotificationConfiguration(put ->
+        put.bucket(bucket).notificationConfiguration(config -> config.queueConfigurations(rule)));
   }
 }

@@ -170,20 +170,18 @@ final class S3ObjectsTest {
         put -> put.bucket(bucket).key("a b+c").metadata(Map.of("m", "1")),
         RequestBody.fromString("x"));
 
-    s3.copyObject(
-        copy ->
-            copy.sourceBucket(bucket)
-                .sourceKey("a b+c")
-                .destinationBucket(bucket)
-                .destinationKey("kept"));
-    s3.copyObject(
-        copy ->
-            copy.sourceBucket(bucket)
-                .sourceKey("a b+c")
-                .destinationBucket(bucket)
-                .destinationKey("replaced")
-                .metadataDirective(MetadataDirective.REPLACE)
-                .metadata(Map.of("n", "2")));
+    s3.copyObject(copy ->
+        copy.sourceBucket(bucket)
+            .sourceKey("a b+c")
+            .destinationBucket(bucket)
+            .destinationKey("kept"));
+    s3.copyObject(copy ->
+        copy.sourceBucket(bucket)
+            .sourceKey("a b+c")
+            .destinationBucket(bucket)
+            .destinationKey("replaced")
+            .metadataDirective(MetadataDirective.REPLACE)
+            .metadata(Map.of("n", "2")));
 
     assertThat(read("kept").response().metadata()).isEqualTo(Map.of("m", "1"));
     assertThat(read("replaced").response().metadata()).isEqualTo(Map.of("n", "2"));
@@ -198,15 +196,14 @@ final class S3ObjectsTest {
     s3.uploadPart(
         part -> part.bucket(bucket).key("k").uploadId(id).partNumber(1),
         RequestBody.fromBytes(first));
-    s3.uploadPartCopy(
-        part ->
-            part.destinationBucket(bucket)
-                .destinationKey("k")
-                .uploadId(id)
-                .partNumber(7)
-                .sourceBucket(bucket)
-                .sourceKey("source")
-                .copySourceRange("bytes=2-4"));
+    s3.uploadPartCopy(part ->
+        part.destinationBucket(bucket)
+            .destinationKey("k")
+            .uploadId(id)
+            .partNumber(7)
+            .sourceBucket(bucket)
+            .sourceKey("source")
+            .copySourceRange("bytes=2-4"));
     assertThat(s3.listMultipartUploads(list -> list.bucket(bucket)).uploads())
         .extracting(MultipartUpload::uploadId)
         .containsExactly(id);
@@ -219,13 +216,12 @@ final class S3ObjectsTest {
             .toList();
 
     String etag =
-        s3.completeMultipartUpload(
-                complete ->
-                    complete
-                        .bucket(bucket)
-                        .key("k")
-                        .uploadId(id)
-                        .multipartUpload(all -> all.parts(parts)))
+        s3.completeMultipartUpload(complete ->
+                complete
+                    .bucket(bucket)
+                    .key("k")
+                    .uploadId(id)
+                    .multipartUpload(all -> all.parts(parts)))
             .eTag();
 
     assertThat(etag).endsWith("-2\"");
@@ -233,9 +229,8 @@ final class S3ObjectsTest {
     assertThat(s3.getObjectAsBytes(get -> get.bucket(bucket).key("k").partNumber(2)).asUtf8String())
         .isEqualTo("234");
     assertThat(
-            s3.getObjectAttributes(
-                    get ->
-                        get.bucket(bucket).key("k").objectAttributes(ObjectAttributes.OBJECT_PARTS))
+            s3.getObjectAttributes(get ->
+                    get.bucket(bucket).key("k").objectAttributes(ObjectAttributes.OBJECT_PARTS))
                 .objectParts()
                 .totalPartsCount())
         .isEqualTo(2);
@@ -280,16 +275,14 @@ final class S3ObjectsTest {
     put("b", "x");
 
     DeleteObjectsResponse response =
-        s3.deleteObjects(
-            request ->
-                request
-                    .bucket(bucket)
-                    .delete(
-                        delete ->
-                            delete.objects(
-                                ObjectIdentifier.builder().key("a").build(),
-                                ObjectIdentifier.builder().key("b").eTag("other").build(),
-                                ObjectIdentifier.builder().key("absent").build())));
+        s3.deleteObjects(request ->
+            request
+                .bucket(bucket)
+                .delete(delete ->
+                    delete.objects(
+                        ObjectIdentifier.builder().key("a").build(),
+                        ObjectIdentifier.builder().key("b").eTag("other").build(),
+                        ObjectIdentifier.builder().key("absent").build())));
 
     assertThat(response.deleted()).extracting(DeletedObject::key).containsExactly("a", "absent");
     assertThat(response.errors())
@@ -304,18 +297,16 @@ final class S3ObjectsTest {
     try (S3Presigner presigner = node.presigner()) {
       String put =
           presigner
-              .presignPutObject(
-                  url ->
-                      url.signatureDuration(life)
-                          .putObjectRequest(request -> request.bucket(bucket).key("k")))
+              .presignPutObject(url ->
+                  url.signatureDuration(life)
+                      .putObjectRequest(request -> request.bucket(bucket).key("k")))
               .url()
               .getFile();
       String get =
           presigner
-              .presignGetObject(
-                  url ->
-                      url.signatureDuration(life)
-                          .getObjectRequest(request -> request.bucket(bucket).key("k")))
+              .presignGetObject(url ->
+                  url.signatureDuration(life)
+                      .getObjectRequest(request -> request.bucket(bucket).key("k")))
               .url()
               .getFile();
 
@@ -334,18 +325,13 @@ final class S3ObjectsTest {
 
     assertThat(
             List.of(
-                errorOf(
-                    () ->
-                        s3.putObject(
-                            put -> put.bucket(bucket).key("k").serverSideEncryption("AES256"),
-                            body)),
-                errorOf(
-                    () ->
-                        s3.putObject(put -> put.bucket(bucket).key("k").acl("public-read"), body)),
-                errorOf(
-                    () ->
-                        s3.putObject(
-                            put -> put.bucket(bucket).key("k").writeOffsetBytes(0L), body)),
+                errorOf(() ->
+                    s3.putObject(
+                        put -> put.bucket(bucket).key("k").serverSideEncryption("AES256"), body)),
+                errorOf(() ->
+                    s3.putObject(put -> put.bucket(bucket).key("k").acl("public-read"), body)),
+                errorOf(() ->
+                    s3.putObject(put -> put.bucket(bucket).key("k").writeOffsetBytes(0L), body)),
                 errorOf(() -> s3.getBucketWebsite(get -> get.bucket(bucket)))))
         .allMatch(error -> error.startsWith("501"));
     assertThat(errorOf(() -> read("k"))).isEqualTo("404 NoSuchKey");

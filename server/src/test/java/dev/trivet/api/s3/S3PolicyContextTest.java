@@ -76,13 +76,12 @@ final class S3PolicyContextTest {
     AtomicBoolean isDone = new AtomicBoolean();
     put("k", "secret=no");
     CompletableFuture<Void> writer =
-        CompletableFuture.runAsync(
-            () -> {
-              while (!isDone.get()) {
-                put("k", "secret=yes");
-                put("k", "secret=no");
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          while (!isDone.get()) {
+            put("k", "secret=yes");
+            put("k", "secret=no");
+          }
+        });
 
     try {
       for (int i = 0; i < 60; i++) {

@@ -138,11 +138,10 @@ final class S3PolicyModelTest {
   @Test
   void aRequestSucceedsExactlyIfItsEffectIsAllowedAndNoGrantTakesARightAway() {
     String bucket = node.newBucket();
-    TAGS.forEach(
-        tag ->
-            owner.putObject(
-                b -> b.bucket(bucket).key("from/" + tag).tagging(header(tag)),
-                RequestBody.fromString("x")));
+    TAGS.forEach(tag ->
+        owner.putObject(
+            b -> b.bucket(bucket).key("from/" + tag).tagging(header(tag)),
+            RequestBody.fromString("x")));
     for (int seed = 1; seed <= SEEDS; seed++) {
       Random random = new Random(new Random(seed).nextLong());
       List<Rule> rules = new ArrayList<>();
@@ -253,14 +252,13 @@ final class S3PolicyModelTest {
             "copy with the header " + header(tag),
             needs,
             s3 ->
-                s3.copyObject(
-                    b ->
-                        b.sourceBucket(bucket)
-                            .sourceKey(source)
-                            .destinationBucket(bucket)
-                            .destinationKey("to/k")
-                            .tagging(header(tag))
-                            .taggingDirective(isReplace ? "REPLACE" : "COPY")));
+                s3.copyObject(b ->
+                    b.sourceBucket(bucket)
+                        .sourceKey(source)
+                        .destinationBucket(bucket)
+                        .destinationKey("to/k")
+                        .tagging(header(tag))
+                        .taggingDirective(isReplace ? "REPLACE" : "COPY")));
       }
     };
   }

@@ -217,10 +217,9 @@ final class S3RawRequestsTest {
     try (S3Presigner presigner = node.presigner()) {
       link =
           presigner
-              .presignGetObject(
-                  get ->
-                      get.signatureDuration(Duration.ofHours(1))
-                          .getObjectRequest(b -> b.bucket(bucket).key("k")))
+              .presignGetObject(get ->
+                  get.signatureDuration(Duration.ofHours(1))
+                      .getObjectRequest(b -> b.bucket(bucket).key("k")))
               .url()
               .getQuery();
     }

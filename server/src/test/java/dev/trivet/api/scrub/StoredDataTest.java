@@ -144,14 +144,13 @@ final class StoredDataTest {
 
   @Test
   void wrongReferenceCountsAreFoundHoweverTheExtentsAreDividedIntoPasses() {
-    corrupt(
-        rows -> {
-          rows.delete(Table.EXTENT, CURRENT.toBytes());
-          rows.put(
-              Table.EXTENT,
-              UPLOADED_PART.toBytes(),
-              ExtentRecord.newBuilder().setReferences(2).build().toByteArray());
-        });
+    corrupt(rows -> {
+      rows.delete(Table.EXTENT, CURRENT.toBytes());
+      rows.put(
+          Table.EXTENT,
+          UPLOADED_PART.toBytes(),
+          ExtentRecord.newBuilder().setReferences(2).build().toByteArray());
+    });
 
     for (int perPass = 1; perPass <= 5; perPass++) {
       List<String> problems = new ArrayList<>();
@@ -222,13 +221,12 @@ final class StoredDataTest {
 
   @Test
   void aLostRowOfTheSpaceIndexIsFound() {
-    corrupt(
-        rows -> {
-          try (Cursor cursor = rows.scan(Table.SPACE_INDEX, new byte[0], null)) {
-            assertThat(cursor.next()).isTrue();
-            rows.delete(Table.SPACE_INDEX, cursor.key());
-          }
-        });
+    corrupt(rows -> {
+      try (Cursor cursor = rows.scan(Table.SPACE_INDEX, new byte[0], null)) {
+        assertThat(cursor.next()).isTrue();
+        rows.delete(Table.SPACE_INDEX, cursor.key());
+      }
+    });
 
     assertThat(problems()).containsExactly("the space index does not match the slices");
   }

@@ -168,9 +168,8 @@ final class FullDiskTest {
     awaitAvailable(0);
 
     assertNoSpace(() -> objects.copy(copy.build()));
-    assertNoSpace(
-        () ->
-            objects.createUpload(CreateUpload.newBuilder().setBucket("full").setKey(key).build()));
+    assertNoSpace(() ->
+        objects.createUpload(CreateUpload.newBuilder().setBucket("full").setKey(key).build()));
     assertThat(objects.delete(delete.build()).getDeleted(0).getErrorCode()).isEmpty();
   }
 
@@ -253,21 +252,19 @@ final class FullDiskTest {
   }
 
   private VolumeResponse create(String name) {
-    return cluster.whenLed(
-        () ->
-            volumes.createVolume(
-                CreateVolumeRequest.newBuilder().setName(name).setIfAbsent(true).build()));
+    return cluster.whenLed(() ->
+        volumes.createVolume(
+            CreateVolumeRequest.newBuilder().setName(name).setIfAbsent(true).build()));
   }
 
   private MutateResponse mutate(long sequence, Operation operation) {
-    return cluster.whenLed(
-        () ->
-            volumes.mutate(
-                MutateRequest.newBuilder()
-                    .setSessionId(session)
-                    .setSequence(sequence)
-                    .addOperations(operation)
-                    .build()));
+    return cluster.whenLed(() ->
+        volumes.mutate(
+            MutateRequest.newBuilder()
+                .setSessionId(session)
+                .setSequence(sequence)
+                .addOperations(operation)
+                .build()));
   }
 
   private static Operation make(ByteString name) {
@@ -325,12 +322,11 @@ final class FullDiskTest {
 
   private static void assertNoSpace(ThrowingCallable call) {
     assertThatThrownBy(call)
-        .satisfies(
-            thrown -> {
-              Metadata trailers = requireNonNull(Status.trailersFromThrowable(thrown));
-              assertThat(trailers.get(Statuses.ERROR_NAME)).isEqualTo("NO_SPACE");
-              assertThat(new String(requireNonNull(trailers.get(Statuses.MESSAGE)), UTF_8))
-                  .contains("trivet df", "trivet volume purge --all");
-            });
+        .satisfies(thrown -> {
+          Metadata trailers = requireNonNull(Status.trailersFromThrowable(thrown));
+          assertThat(trailers.get(Statuses.ERROR_NAME)).isEqualTo("NO_SPACE");
+          assertThat(new String(requireNonNull(trailers.get(Statuses.MESSAGE)), UTF_8))
+              .contains("trivet df", "trivet volume purge --all");
+        });
   }
 }

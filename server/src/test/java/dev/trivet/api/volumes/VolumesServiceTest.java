@@ -164,10 +164,9 @@ final class VolumesServiceTest {
       assertThat(node.lookup(name.setMinIndex(index).build()).getAttributes().getSizeBytes())
           .isEqualTo(9);
       for (long unproven : List.of(0L, index + 1000, -1L)) {
-        assertThatThrownBy(
-                () ->
-                    node.withDeadlineAfter(1, TimeUnit.SECONDS)
-                        .lookup(name.setMinIndex(unproven).build()))
+        assertThatThrownBy(() ->
+                node.withDeadlineAfter(1, TimeUnit.SECONDS)
+                    .lookup(name.setMinIndex(unproven).build()))
             .isInstanceOf(StatusRuntimeException.class);
       }
     }
@@ -209,11 +208,10 @@ final class VolumesServiceTest {
     ExtentId id = ExtentId.of(stored.getExtent().getId());
     await()
         .atMost(ApiCluster.PATIENCE)
-        .until(
-            () -> {
-              cluster.leader().extents.discard(List.of(id));
-              return cluster.nodes.stream().noneMatch(node -> node.local.isHere(id));
-            });
+        .until(() -> {
+          cluster.leader().extents.discard(List.of(id));
+          return cluster.nodes.stream().noneMatch(node -> node.local.isHere(id));
+        });
 
     assertThat(reader.mutate(request).getResultsList()).isEqualTo(first.getResultsList());
   }

@@ -27,15 +27,13 @@ final class DiskThreadsTest {
     RuntimeException unchecked = new IllegalStateException();
 
     DiskThreads.Pending first =
-        threads.start(
-            () -> {
-              throw checked;
-            });
+        threads.start(() -> {
+          throw checked;
+        });
     DiskThreads.Pending second =
-        threads.start(
-            () -> {
-              throw unchecked;
-            });
+        threads.start(() -> {
+          throw unchecked;
+        });
 
     assertThatThrownBy(first::await).isSameAs(checked);
     assertThatThrownBy(second::await).isSameAs(unchecked);

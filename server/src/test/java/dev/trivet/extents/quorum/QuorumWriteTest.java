@@ -76,12 +76,11 @@ final class QuorumWriteTest {
     QuorumWrite quorumWrite = start(disks.toArray(Destination[]::new));
     int frames = 2 * QuorumWrite.MAX_WAITING_BYTES / Chunk.HEAP_BYTES;
     FutureTask<Integer> dropped =
-        new FutureTask<>(
-            () -> {
-              Collections.nCopies(frames, Chunk.of(0, ByteBuffer.allocate(1), null))
-                  .forEach(quorumWrite::offer);
-              return quorumWrite.finish(ExtentEnd.getDefaultInstance());
-            });
+        new FutureTask<>(() -> {
+          Collections.nCopies(frames, Chunk.of(0, ByteBuffer.allocate(1), null))
+              .forEach(quorumWrite::offer);
+          return quorumWrite.finish(ExtentEnd.getDefaultInstance());
+        });
 
     Thread.startVirtualThread(dropped);
     await().during(Duration.ofMillis(1500)).until(() -> !dropped.isDone());

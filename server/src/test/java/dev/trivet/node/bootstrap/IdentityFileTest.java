@@ -44,29 +44,28 @@ final class IdentityFileTest {
   void whateverFailsTheIdentityIsTheLastOneThatWasWrittenOrTheNext() throws IOException {
     int runs =
         new EachFailure(folder)
-            .of(
-                (real, failing, _) -> {
-                  Identity born = null;
-                  Identity member = null;
-                  try {
-                    born = new IdentityFile(failing).open(N1, new Random(1));
-                    Identity next =
-                        new Identity(born.self(), "00000000000000c1", List.of(born.self()), true);
-                    new IdentityFile(failing).write(next);
-                    member = next;
-                  } catch (IOException _) {
-                    // The node does not start.
-                  }
+            .of((real, failing, _) -> {
+              Identity born = null;
+              Identity member = null;
+              try {
+                born = new IdentityFile(failing).open(N1, new Random(1));
+                Identity next =
+                    new Identity(born.self(), "00000000000000c1", List.of(born.self()), true);
+                new IdentityFile(failing).write(next);
+                member = next;
+              } catch (IOException _) {
+                // The node does not start.
+              }
 
-                  Identity after = new IdentityFile(real).open(N1, new Random(2));
+              Identity after = new IdentityFile(real).open(N1, new Random(2));
 
-                  if (born != null) {
-                    assertThat(after.self()).isEqualTo(born.self());
-                  }
-                  if (member != null) {
-                    assertThat(after).isEqualTo(member);
-                  }
-                });
+              if (born != null) {
+                assertThat(after.self()).isEqualTo(born.self());
+              }
+              if (member != null) {
+                assertThat(after).isEqualTo(member);
+              }
+            });
 
     assertThat(runs).isPositive();
   }

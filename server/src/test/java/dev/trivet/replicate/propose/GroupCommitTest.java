@@ -95,9 +95,8 @@ final class GroupCommitTest {
       await().until(() -> appended.size() == 3);
 
       assertThat(appended)
-          .extracting(
-              pendingProposals ->
-                  pendingProposals.commands().stream().map(Command::getKindCase).toList())
+          .extracting(pendingProposals ->
+              pendingProposals.commands().stream().map(Command::getKindCase).toList())
           .containsExactly(
               List.of(KindCase.CREATE_VOLUME),
               List.of(KindCase.TAKE_LEADERSHIP, KindCase.CREATE_VOLUME),

@@ -185,25 +185,23 @@ final class HardStateFileTest {
 
     int runs =
         new EachFailure(Files.createDirectory(folder.resolve("each")))
-            .of(
-                (real, failing, _) -> {
-                  Path place = Files.createDirectories(real.resolve("raft/group/current"));
-                  Files.copy(
-                      current.resolve(HardStateFile.NAME), place.resolve(HardStateFile.NAME));
-                  // Ratis's own was written before.
-                  Files.write(place.resolve(RaftFiles.VOTE), written);
-                  boolean isTold = isDone(() -> write(failing, next));
+            .of((real, failing, _) -> {
+              Path place = Files.createDirectories(real.resolve("raft/group/current"));
+              Files.copy(current.resolve(HardStateFile.NAME), place.resolve(HardStateFile.NAME));
+              // Ratis's own was written before.
+              Files.write(place.resolve(RaftFiles.VOTE), written);
+              boolean isTold = isDone(() -> write(failing, next));
 
-                  HardStateFile.check(real);
-                  assertThat(Files.readAllBytes(place.resolve(RaftFiles.VOTE))).isEqualTo(written);
-                  // What the copy is for, should Ratis's file be lost now.
-                  Files.write(place.resolve(RaftFiles.VOTE), new byte[0]);
-                  var _ = isDone(() -> HardStateFile.check(failing));
-                  HardStateFile.check(real);
-                  Properties read = properties(Files.readAllBytes(place.resolve(RaftFiles.VOTE)));
-                  assertThat(read.getProperty("term"))
-                      .isIn(Long.toString(isTold ? TERM + 1 : TERM), Long.toString(TERM + 1));
-                });
+              HardStateFile.check(real);
+              assertThat(Files.readAllBytes(place.resolve(RaftFiles.VOTE))).isEqualTo(written);
+              // What the copy is for, should Ratis's file be lost now.
+              Files.write(place.resolve(RaftFiles.VOTE), new byte[0]);
+              var _ = isDone(() -> HardStateFile.check(failing));
+              HardStateFile.check(real);
+              Properties read = properties(Files.readAllBytes(place.resolve(RaftFiles.VOTE)));
+              assertThat(read.getProperty("term"))
+                  .isIn(Long.toString(isTold ? TERM + 1 : TERM), Long.toString(TERM + 1));
+            });
 
     assertThat(runs).isPositive();
   }

@@ -104,12 +104,11 @@ final class MembersFileTest {
   private static LogEntryProto change(long index, int members) {
     List<RaftPeerProto> peers =
         IntStream.range(0, members)
-            .mapToObj(
-                number ->
-                    RaftPeerProto.newBuilder()
-                        .setId(ByteString.copyFromUtf8("n" + number))
-                        .setAddress("n" + number + ":2380")
-                        .build())
+            .mapToObj(number ->
+                RaftPeerProto.newBuilder()
+                    .setId(ByteString.copyFromUtf8("n" + number))
+                    .setAddress("n" + number + ":2380")
+                    .build())
             .toList();
     return LogEntryProto.newBuilder()
         .setIndex(index)

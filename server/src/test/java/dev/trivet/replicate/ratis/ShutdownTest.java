@@ -39,11 +39,10 @@ final class ShutdownTest {
     }
     RaftLogBase log = (RaftLogBase) node.division().getRaftLog();
     FutureTask<Void> closing =
-        new FutureTask<>(
-            () -> {
-              cluster.close();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          cluster.close();
+          return null;
+        });
     String evictor = node.division().getMemberId() + "-cacheEviction";
     await().atMost(PATIENCE).until(() -> isIn(evictor, "AwaitForSignal", "await"));
 
@@ -67,10 +66,8 @@ final class ShutdownTest {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(thread -> thread.getKey().getName().startsWith(prefix))
         .flatMap(thread -> Stream.of(thread.getValue()))
-        .anyMatch(
-            frame ->
-                frame.getClassName().endsWith("." + className)
-                    && frame.getMethodName().equals(method));
+        .anyMatch(frame ->
+            frame.getClassName().endsWith("." + className) && frame.getMethodName().equals(method));
   }
 
   @Test

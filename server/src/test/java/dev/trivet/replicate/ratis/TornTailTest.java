@@ -174,19 +174,18 @@ final class TornTailTest {
 
     var _ =
         new EachFailure(Files.createDirectory(folder.resolve("each")))
-            .of(
-                (_, failing, failure) -> {
-                  SyncMark mark = null;
-                  try {
-                    mark = new SyncMark(failing);
-                    mark.synced(1);
-                    mark.synced(2);
-                  } catch (IOException _) {
-                    failed.add(failure.toString());
-                  } finally {
-                    Closeables.close(mark == null ? null : mark::close, true);
-                  }
-                });
+            .of((_, failing, failure) -> {
+              SyncMark mark = null;
+              try {
+                mark = new SyncMark(failing);
+                mark.synced(1);
+                mark.synced(2);
+              } catch (IOException _) {
+                failed.add(failure.toString());
+              } finally {
+                Closeables.close(mark == null ? null : mark::close, true);
+              }
+            });
 
     assertThat(failed).contains("FORCE 1 ONCE");
   }
@@ -254,21 +253,20 @@ final class TornTailTest {
 
     int runs =
         new EachFailure(Files.createDirectory(folder.resolve("each")))
-            .of(
-                (real, failing, failure) -> {
-                  Path current = Files.createDirectories(real.resolve("raft/group/current"));
-                  Files.write(current.resolve("log_inprogress_0"), whole);
-                  boolean isDone = true;
-                  try {
-                    TornTail.cut(failing, NOTHING_APPLIED);
-                  } catch (IOException _) {
-                    isDone = false;
-                  }
-                  assertThat(isDone).isEqualTo(!failure.isReached());
-                  if (failure.isReached()) {
-                    failed.add(failure.toString());
-                  }
-                });
+            .of((real, failing, failure) -> {
+              Path current = Files.createDirectories(real.resolve("raft/group/current"));
+              Files.write(current.resolve("log_inprogress_0"), whole);
+              boolean isDone = true;
+              try {
+                TornTail.cut(failing, NOTHING_APPLIED);
+              } catch (IOException _) {
+                isDone = false;
+              }
+              assertThat(isDone).isEqualTo(!failure.isReached());
+              if (failure.isReached()) {
+                failed.add(failure.toString());
+              }
+            });
 
     assertThat(runs).isPositive();
     assertThat(failed).as("the segment, and its folder").contains("FORCE 1 ONCE", "FORCE 2 ONCE");

@@ -45,11 +45,10 @@ final class ArchiveCatchUpTest {
       assertThat(snapshotsToCatchUp(cluster, away)).isZero();
 
       await()
-          .until(
-              () -> {
-                write(cluster.leader(), 32);
-                return archived(cluster).isEmpty();
-              });
+          .until(() -> {
+            write(cluster.leader(), 32);
+            return archived(cluster).isEmpty();
+          });
     }
   }
 
@@ -127,12 +126,11 @@ final class ArchiveCatchUpTest {
   private void writeUntilPurged(Node leader, List<Node> nodes) {
     long known = leader.store.applied().index();
     await()
-        .until(
-            () -> {
-              write(leader, 64);
-              return nodes.stream()
-                  .allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
-            });
+        .until(() -> {
+          write(leader, 64);
+          return nodes.stream()
+              .allMatch(node -> node.division().getRaftLog().getStartIndex() > known + 30);
+        });
   }
 
   private int snapshotsToCatchUp(Cluster cluster, Member away) throws Exception {

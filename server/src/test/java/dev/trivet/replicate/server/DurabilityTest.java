@@ -168,11 +168,10 @@ final class DurabilityTest {
 
   private RaftPort port(Member self) {
     RaftServer voter =
-        server(
-            method -> {
-              events.add(method);
-              return RequestVoteReplyProto.getDefaultInstance();
-            });
+        server(method -> {
+          events.add(method);
+          return RequestVoteReplyProto.getDefaultInstance();
+        });
     return new RaftPort(
         new ReplicaConfig(
             folder,
@@ -338,30 +337,28 @@ final class DurabilityTest {
     AtomicBoolean isThere = new AtomicBoolean();
     RaftServer guarded =
         RaftRpcGuard.guard(
-            server(
-                _ -> {
-                  Thread begun = second.get();
-                  if (begun == null) {
-                    throw new IOException("the second sending is refused");
-                  }
-                  begun.start();
-                  // It waits, or has gone as far as it can.
-                  while (begun.getState() != Thread.State.BLOCKED && begun.isAlive()) {
-                    Thread.onSpinWait();
-                  }
-                  isThere.set(Files.exists(arrived));
-                  second.set(null);
-                  throw new IOException("and so is the first");
-                }),
+            server(_ -> {
+              Thread begun = second.get();
+              if (begun == null) {
+                throw new IOException("the second sending is refused");
+              }
+              begun.start();
+              // It waits, or has gone as far as it can.
+              while (begun.getState() != Thread.State.BLOCKED && begun.isAlive()) {
+                Thread.onSpinWait();
+              }
+              isThere.set(Files.exists(arrived));
+              second.set(null);
+              throw new IOException("and so is the first");
+            }),
             votes,
             entries,
             snapshots);
     Thread again =
         Thread.ofPlatform()
-            .unstarted(
-                () ->
-                    assertThatThrownBy(() -> guarded.installSnapshot(piece(0)))
-                        .isInstanceOf(IOException.class));
+            .unstarted(() ->
+                assertThatThrownBy(() -> guarded.installSnapshot(piece(0)))
+                    .isInstanceOf(IOException.class));
     second.set(again);
 
     assertThatThrownBy(() -> guarded.installSnapshot(piece(7))).hasMessage("and so is the first");
@@ -378,10 +375,9 @@ final class DurabilityTest {
       snapshots.init(storage);
       RaftServer guarded =
           RaftRpcGuard.guard(
-              server(
-                  _ -> {
-                    throw new IOException("it reached Ratis");
-                  }),
+              server(_ -> {
+                throw new IOException("it reached Ratis");
+              }),
               votes,
               entries,
               snapshots);
@@ -433,27 +429,25 @@ final class DurabilityTest {
                           RaftConfiguration.class,
                           name -> name.equals("getPeer") ? self : List.of());
                 });
-    return server(
-        method ->
-            switch (method) {
-              case "getDivision" -> division;
-              case "appendEntriesAsync" -> logged.remove();
-              default -> throw new UnsupportedOperationException(method);
-            });
+    return server(method ->
+        switch (method) {
+          case "getDivision" -> division;
+          case "appendEntriesAsync" -> logged.remove();
+          default -> throw new UnsupportedOperationException(method);
+        });
   }
 
   /** Votes in a term by writing Ratis's own file. */
   private RaftServer voter(long term) {
-    return server(
-        method ->
-            switch (method) {
-              case "requestVote" -> {
-                storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term, SELF));
-                events.add("vote in " + term);
-                yield RequestVoteReplyProto.newBuilder().setTerm(term).build();
-              }
-              default -> throw new UnsupportedOperationException(method);
-            });
+    return server(method ->
+        switch (method) {
+          case "requestVote" -> {
+            storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term, SELF));
+            events.add("vote in " + term);
+            yield RequestVoteReplyProto.newBuilder().setTerm(term).build();
+          }
+          default -> throw new UnsupportedOperationException(method);
+        });
   }
 
   private interface Answers {

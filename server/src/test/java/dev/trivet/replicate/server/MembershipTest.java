@@ -248,11 +248,10 @@ final class MembershipTest {
 
       await("it is not to come in again")
           .atMost(Duration.ofSeconds(10))
-          .until(
-              () ->
-                  cluster.nodes.stream()
-                      .filter(node -> node != removed)
-                      .allMatch(node -> node.replica.waiting().isEmpty()));
+          .until(() ->
+              cluster.nodes.stream()
+                  .filter(node -> node != removed)
+                  .allMatch(node -> node.replica.waiting().isEmpty()));
       awaitRemoved(removed);
       long index = get(leader.replica.propose(command(2))).index();
       assertThat(get(leader.replica.readBarrier())).isGreaterThanOrEqualTo(index);
@@ -322,11 +321,9 @@ final class MembershipTest {
       await()
           .pollDelay(Duration.ofSeconds(2))
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  failsWith(
-                      leader.replica.remove(followers.getLast().self.name()),
-                      ErrorCode.UNREACHABLE));
+          .until(() ->
+              failsWith(
+                  leader.replica.remove(followers.getLast().self.name()), ErrorCode.UNREACHABLE));
 
       get(leader.replica.remove(followers.getFirst().self.name()));
 

@@ -62,11 +62,10 @@ final class ReplicaTest {
       for (Node node : cluster.nodes) {
         Command command = Cluster.command(answers.size());
         Context.CancellableContext call = Context.current().withCancellation();
-        call.run(
-            () -> {
-              answers.add(node.replica.propose(command));
-              answers.add(node.replica.readBarrier());
-            });
+        call.run(() -> {
+          answers.add(node.replica.propose(command));
+          answers.add(node.replica.readBarrier());
+        });
         call.cancel(null);
       }
     }
@@ -84,10 +83,9 @@ final class ReplicaTest {
     // Ratis does not count the vote of a node whose log is still empty.
     await()
         .atMost(Cluster.PATIENCE)
-        .until(
-            () ->
-                cluster.nodes.stream()
-                    .allMatch(node -> node.store.applied().index() >= before.index()));
+        .until(() ->
+            cluster.nodes.stream()
+                .allMatch(node -> node.store.applied().index() >= before.index()));
     cluster.stop(first);
 
     Node second = cluster.leader();

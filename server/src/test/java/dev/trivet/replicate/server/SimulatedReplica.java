@@ -251,14 +251,13 @@ public final class SimulatedReplica implements CommandLog {
     var _ = transaction.initLogEntry(position.term(), position.index());
     appended.put(position.index(), new Appended(position.term(), transaction, reply));
     return RaftFailures.unwrapped(
-        reply.handle(
-            (_, failure) -> {
-              replicated.withdraw(call);
-              if (failure != null) {
-                throw RaftFailures.graded(RaftFailures.cause(failure), pendingProposals);
-              }
-              return null;
-            }));
+        reply.handle((_, failure) -> {
+          replicated.withdraw(call);
+          if (failure != null) {
+            throw RaftFailures.graded(RaftFailures.cause(failure), pendingProposals);
+          }
+          return null;
+        }));
   }
 
   /** Raft hands over the next committed entry. */
@@ -387,12 +386,11 @@ public final class SimulatedReplica implements CommandLog {
         throw new IllegalStateException("unknown voter " + voter);
       }
       return raft.observeTerm(member, attempt.patience())
-          .thenApply(
-              term ->
-                  ObserveTermResponse.newBuilder()
-                      .setMember(voter.getId().toString())
-                      .setTerm(term)
-                      .build());
+          .thenApply(term ->
+              ObserveTermResponse.newBuilder()
+                  .setMember(voter.getId().toString())
+                  .setTerm(term)
+                  .build());
     }
   }
 

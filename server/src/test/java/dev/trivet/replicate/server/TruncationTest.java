@@ -62,11 +62,10 @@ final class TruncationTest {
 
       await().atMost(Cluster.PATIENCE).until(() -> acks.size() == 3);
       assertThat(acks)
-          .allSatisfy(
-              ack -> {
-                assertThat(ack.result()).isEqualTo(AppendResult.SUCCESS);
-                assertThat(ack.flushIndex()).isGreaterThanOrEqualTo(ack.matchIndex());
-              });
+          .allSatisfy(ack -> {
+            assertThat(ack.result()).isEqualTo(AppendResult.SUCCESS);
+            assertThat(ack.flushIndex()).isGreaterThanOrEqualTo(ack.matchIndex());
+          });
     }
   }
 

@@ -114,19 +114,17 @@ final class CompactionTest {
   private static List<String> history(
       Map<String, NavigableMap<Long, Boolean>> isPut, long compacted) {
     List<String> rows = new ArrayList<>();
-    isPut.forEach(
-        (key, versions) -> {
-          Map.Entry<Long, Boolean> oldest = versions.floorEntry(compacted);
-          long from = oldest == null ? compacted : oldest.getKey();
-          versions
-              .tailMap(from, true)
-              .forEach(
-                  (revision, isThere) -> {
-                    if (isThere || revision >= compacted) {
-                      rows.add(key + "@" + revision);
-                    }
-                  });
-        });
+    isPut.forEach((key, versions) -> {
+      Map.Entry<Long, Boolean> oldest = versions.floorEntry(compacted);
+      long from = oldest == null ? compacted : oldest.getKey();
+      versions
+          .tailMap(from, true)
+          .forEach((revision, isThere) -> {
+            if (isThere || revision >= compacted) {
+              rows.add(key + "@" + revision);
+            }
+          });
+    });
     return rows;
   }
 

@@ -108,14 +108,12 @@ final class KeyRequestsTest {
   /** The rule itself: of what one branch may run, each with each. */
   private static boolean meetInOneBranch(TxnRequest request) {
     return Stream.of(request.getSuccessList(), request.getFailureList())
-        .anyMatch(
-            branch ->
-                IntStream.range(0, branch.size())
-                    .anyMatch(
-                        i ->
-                            meetInOneBranch(branch.get(i).getRequestTxn())
-                                || branch.subList(0, i).stream()
-                                    .anyMatch(before -> meet(before, branch.get(i)))));
+        .anyMatch(branch ->
+            IntStream.range(0, branch.size())
+                .anyMatch(i ->
+                    meetInOneBranch(branch.get(i).getRequestTxn())
+                        || branch.subList(0, i).stream()
+                            .anyMatch(before -> meet(before, branch.get(i)))));
   }
 
   private static boolean meet(RequestOp one, RequestOp other) {

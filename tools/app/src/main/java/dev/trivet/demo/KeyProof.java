@@ -41,33 +41,31 @@ final class KeyProof {
   private void compare(Map<ByteString, KeyValue> found) {
     writers
         .acknowledged()
-        .forEach(
-            (number, revision) -> {
-              KeyValue pair = found.remove(Writers.key(number));
-              if (pair == null) {
-                fault("number " + number + ", acknowledged at revision " + revision + ", is lost");
-              } else if (pair.getVersion() != 1
-                  || pair.getModRevision() != revision
-                  || !pair.getValue().equals(Writers.value(number))) {
-                fault(
-                    "write %d was acknowledged at revision %d, but the key has '%s' at revision %d, version %d"
-                        .formatted(
-                            number,
-                            revision,
-                            pair.getValue().toStringUtf8(),
-                            pair.getModRevision(),
-                            pair.getVersion()));
-              }
-            });
+        .forEach((number, revision) -> {
+          KeyValue pair = found.remove(Writers.key(number));
+          if (pair == null) {
+            fault("number " + number + ", acknowledged at revision " + revision + ", is lost");
+          } else if (pair.getVersion() != 1
+              || pair.getModRevision() != revision
+              || !pair.getValue().equals(Writers.value(number))) {
+            fault(
+                "write %d was acknowledged at revision %d, but the key has '%s' at revision %d, version %d"
+                    .formatted(
+                        number,
+                        revision,
+                        pair.getValue().toStringUtf8(),
+                        pair.getModRevision(),
+                        pair.getVersion()));
+          }
+        });
     writers.unknown().forEach(number -> found.remove(Writers.key(number)));
     writers
         .refused()
-        .forEach(
-            number -> {
-              if (found.remove(Writers.key(number)) != null) {
-                fault("number " + number + " was reported as not applied, but exists");
-              }
-            });
+        .forEach(number -> {
+          if (found.remove(Writers.key(number)) != null) {
+            fault("number " + number + " was reported as not applied, but exists");
+          }
+        });
     found.keySet().forEach(key -> fault(key.toStringUtf8() + " exists, but no client wrote it"));
   }
 

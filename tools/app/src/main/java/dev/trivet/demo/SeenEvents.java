@@ -47,15 +47,14 @@ final class SeenEvents {
 
   /** What contradicts "every acknowledged write once, at its own revision, in order". */
   synchronized List<String> faults(Map<Integer, Long> acknowledged) {
-    acknowledged.forEach(
-        (number, revision) -> {
-          Long seen = revisions.get(Writers.key(number));
-          if (!revision.equals(seen)) {
-            fault(
-                "write %d was acknowledged at revision %d, but the watch delivered %s"
-                    .formatted(number, revision, seen == null ? "nothing" : seen));
-          }
-        });
+    acknowledged.forEach((number, revision) -> {
+      Long seen = revisions.get(Writers.key(number));
+      if (!revision.equals(seen)) {
+        fault(
+            "write %d was acknowledged at revision %d, but the watch delivered %s"
+                .formatted(number, revision, seen == null ? "nothing" : seen));
+      }
+    });
     return List.copyOf(faults);
   }
 

@@ -50,10 +50,9 @@ final class VolumeAct implements Act {
       return;
     }
     try (TrivetClient client = TrivetClient.connect(List.of(cluster.endpoints().getLast()))) {
-      Retrying.run(
-          () -> {
-            var _ = client.volumes().create(VOLUME, 0, true);
-          });
+      Retrying.run(() -> {
+        var _ = client.volumes().create(VOLUME, 0, true);
+      });
     }
     mount();
     for (int i = 0; i < FILES / 2; i++) {

@@ -18,20 +18,19 @@ final class Banner {
   static void print(Node node, NodeOptions options, PrintStream err) {
     Thread.ofVirtual()
         .name("banner")
-        .start(
-            () -> {
-              long end = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
-              String role = node.role();
-              while (role.isEmpty() && System.nanoTime() < end) {
-                try {
-                  Thread.sleep(LOOK_MILLIS);
-                } catch (InterruptedException _) {
-                  return;
-                }
-                role = node.role();
-              }
-              err.print(text(options, role.isEmpty() ? "no leader is known yet" : role));
-            });
+        .start(() -> {
+          long end = System.nanoTime() + TIMEOUT_MILLIS * 1_000_000;
+          String role = node.role();
+          while (role.isEmpty() && System.nanoTime() < end) {
+            try {
+              Thread.sleep(LOOK_MILLIS);
+            } catch (InterruptedException _) {
+              return;
+            }
+            role = node.role();
+          }
+          err.print(text(options, role.isEmpty() ? "no leader is known yet" : role));
+        });
   }
 
   static String text(NodeOptions options, String role) {
@@ -40,14 +39,14 @@ final class Banner {
     String scheme = isEncrypted ? "https" : "http";
     S3Options s3 = options.s3();
     return """
-        trivet node %s is serving
-          clients  %s   (metrics at %s://%s/metrics)%s
-          console  %s/ui/
-          nodes    raft %s, peer %s
-          data     %s
-          role     %s
-          next     trivet cluster status --endpoints %s%s
-        """
+    trivet node %s is serving
+      clients  %s   (metrics at %s://%s/metrics)%s
+      console  %s/ui/
+      nodes    raft %s, peer %s
+      data     %s
+      role     %s
+      next     trivet cluster status --endpoints %s%s
+    """
         .formatted(
             options.name(),
             client,

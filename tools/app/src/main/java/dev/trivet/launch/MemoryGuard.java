@@ -74,18 +74,16 @@ final class MemoryGuard {
     MemoryGuard guard = new MemoryGuard(arguments);
     // Also resolves the classes of the check.
     guard.exitIfOutOfMemory(new IllegalStateException());
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          guard.exitIfOutOfMemory(failure);
-          guard.err.print("Exception in thread \"" + thread.getName() + "\" ");
-          failure.printStackTrace(guard.err);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      guard.exitIfOutOfMemory(failure);
+      guard.err.print("Exception in thread \"" + thread.getName() + "\" ");
+      failure.printStackTrace(guard.err);
+    });
     CommandLine.IExecutionExceptionHandler errors = commands.getExecutionExceptionHandler();
-    commands.setExecutionExceptionHandler(
-        (failure, command, parsed) -> {
-          guard.exitIfOutOfMemory(failure);
-          return errors.handleExecutionException(failure, command, parsed);
-        });
+    commands.setExecutionExceptionHandler((failure, command, parsed) -> {
+      guard.exitIfOutOfMemory(failure);
+      return errors.handleExecutionException(failure, command, parsed);
+    });
     var _ = Thread.ofPlatform().name("memory-guard").daemon().start(guard::watch);
   }
 

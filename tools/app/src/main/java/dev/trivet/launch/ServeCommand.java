@@ -368,11 +368,10 @@ final class ServeCommand implements Callable<Integer> {
           () -> message(all),
           () -> all.stream().map(Setting::value).toList(),
           () ->
-              all.forEach(
-                  setting ->
-                      output.line(
-                          "%s = %s  # %s"
-                              .formatted(setting.name(), setting.value(), setting.origin()))));
+              all.forEach(setting ->
+                  output.line(
+                      "%s = %s  # %s"
+                          .formatted(setting.name(), setting.value(), setting.origin()))));
     }
   }
 

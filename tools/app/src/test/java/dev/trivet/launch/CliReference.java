@@ -162,9 +162,8 @@ final class CliReference {
     }
     footer.stream()
         .filter(line -> line.startsWith(EXAMPLE))
-        .forEach(
-            line ->
-                page.append("\nExample: `").append(line.substring(EXAMPLE.length())).append("`\n"));
+        .forEach(line ->
+            page.append("\nExample: `").append(line.substring(EXAMPLE.length())).append("`\n"));
   }
 
   private void table(List<? extends ArgSpec> arguments) {
@@ -177,13 +176,12 @@ final class CliReference {
     // Reflection does not guarantee the order of fields, so sort: positional arguments first.
     visible.stream()
         .sorted(Comparator.comparing(CliReference::sortKey))
-        .forEach(
-            argument ->
-                page.append(
-                    "| %s | %s |\n"
-                        .formatted(
-                            label(argument).replace("|", "\\|"),
-                            escape(String.join(" ", argument.description())))));
+        .forEach(argument ->
+            page.append(
+                "| %s | %s |\n"
+                    .formatted(
+                        label(argument).replace("|", "\\|"),
+                        escape(String.join(" ", argument.description())))));
   }
 
   private static String sortKey(ArgSpec argument) {
@@ -202,11 +200,10 @@ final class CliReference {
 
   private static List<OptionSpec> connectionOptions(CommandSpec command) {
     return command.mixins().values().stream()
-        .flatMap(
-            mixin ->
-                mixin.userObject() instanceof Connection
-                    ? mixin.options().stream()
-                    : connectionOptions(mixin).stream())
+        .flatMap(mixin ->
+            mixin.userObject() instanceof Connection
+                ? mixin.options().stream()
+                : connectionOptions(mixin).stream())
         .toList();
   }
 

@@ -50,9 +50,8 @@ final class HelpTest {
     Commands.below(root)
         .filter(command -> command.getCommandSpec().findOption("--endpoints") != null)
         .map(CommandLine::getUsageMessage)
-        .forEach(
-            help ->
-                assertThat(help).containsOnlyOnce("--endpoints=").contains("Connection options:"));
+        .forEach(help ->
+            assertThat(help).containsOnlyOnce("--endpoints=").contains("Connection options:"));
 
     assertThat(root.getSubcommands())
         .extractingByKey("get")
@@ -146,10 +145,9 @@ final class HelpTest {
     return WORD.matcher(line)
         .results()
         .takeWhile(word -> !Set.of("|", "<", ">").contains(word.group()))
-        .map(
-            word ->
-                Objects.requireNonNullElse(
-                    word.group(1), Objects.requireNonNullElse(word.group(2), word.group())))
+        .map(word ->
+            Objects.requireNonNullElse(
+                word.group(1), Objects.requireNonNullElse(word.group(2), word.group())))
         .toArray(String[]::new);
   }
 }

@@ -176,9 +176,8 @@ final class ManualTest {
     }
     // GitHub's rule for anchors.
     return matches(HEADING, withoutCodeBlocks(target)).stream()
-        .map(
-            heading ->
-                heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
+        .map(heading ->
+            heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-'))
         .anyMatch(parts[1]::equals);
   }
 

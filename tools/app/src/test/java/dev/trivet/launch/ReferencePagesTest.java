@@ -48,16 +48,15 @@ final class ReferencePagesTest {
             """);
     Stream.of(ErrorCode.values())
         .sorted(Comparator.comparing(ErrorCode::name))
-        .forEach(
-            code ->
-                page.append(
-                    "| `%s` | %s | %s | %d | `%s` |\n"
-                        .formatted(
-                            code,
-                            CliReference.escape(code.text()),
-                            CliReference.escape(code.nextStep()),
-                            code.exitCode(),
-                            code.grpcCode())));
+        .forEach(code ->
+            page.append(
+                "| `%s` | %s | %s | %d | `%s` |\n"
+                    .formatted(
+                        code,
+                        CliReference.escape(code.text()),
+                        CliReference.escape(code.nextStep()),
+                        code.exitCode(),
+                        code.grpcCode())));
 
     requireCurrent(REFERENCE.resolve("errors.md"), page.toString());
   }
@@ -69,9 +68,8 @@ final class ReferencePagesTest {
         list(
             everyCommand()
                 .filter(ReferencePagesTest::canBeBuiltAlone)
-                .map(
-                    command ->
-                        command.qualifiedName().replace("trivet ", "") + "=" + target(command))));
+                .map(command ->
+                    command.qualifiedName().replace("trivet ", "") + "=" + target(command))));
   }
 
   @Test

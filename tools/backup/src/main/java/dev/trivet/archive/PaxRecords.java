@@ -35,13 +35,12 @@ final class PaxRecords {
 
   static byte[] encode(Map<String, String> records) {
     StringBuilder text = new StringBuilder();
-    records.forEach(
-        (keyword, value) -> {
-          String rest = " " + keyword + "=" + value + "\n";
-          // The length counts its own digits.
-          int length = rest.length() + digits(rest.length() + digits(rest.length()));
-          text.append(length).append(rest);
-        });
+    records.forEach((keyword, value) -> {
+      String rest = " " + keyword + "=" + value + "\n";
+      // The length counts its own digits.
+      int length = rest.length() + digits(rest.length() + digits(rest.length()));
+      text.append(length).append(rest);
+    });
     return text.toString().getBytes(ISO_8859_1);
   }
 

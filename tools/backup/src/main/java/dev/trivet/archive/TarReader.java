@@ -302,12 +302,11 @@ public final class TarReader implements TreeSource {
   /** An ACL's attribute has numeric ids, so it is preferred to the text. */
   private static List<Xattr> xattrs(Map<String, String> pax) throws IOException {
     Map<ByteString, ByteString> values = new LinkedHashMap<>();
-    pax.forEach(
-        (keyword, value) -> {
-          if (keyword.startsWith(PaxRecords.XATTR)) {
-            values.put(PaxRecords.xattrName(keyword), TreeEntry.bytes(value));
-          }
-        });
+    pax.forEach((keyword, value) -> {
+      if (keyword.startsWith(PaxRecords.XATTR)) {
+        values.put(PaxRecords.xattrName(keyword), TreeEntry.bytes(value));
+      }
+    });
     for (Map.Entry<ByteString, String> kind : PaxRecords.ACLS.entrySet()) {
       ByteString stored = values.remove(kind.getKey());
       String text = pax.getOrDefault(kind.getValue(), "");

@@ -174,10 +174,8 @@ public final class BackupTransfer {
           BackupTransfer transfer = null;
           while (transfer == null) {
             transfer =
-                BackupCalls.retrying(
-                        () ->
-                            new BackupTransfer(calls, repository, writer, damage, earlier)
-                                .readRows())
+                BackupCalls.retrying(() ->
+                        new BackupTransfer(calls, repository, writer, damage, earlier).readRows())
                     .withReusedRanges();
           }
           try {
@@ -341,12 +339,11 @@ public final class BackupTransfer {
   }
 
   private void queue(Runnable write, byte[] payload) {
-    batch.add(
-        () -> {
-          repository.progress().expect(payload.length);
-          write.run();
-          repository.progress().advance(payload.length);
-        });
+    batch.add(() -> {
+      repository.progress().expect(payload.length);
+      write.run();
+      repository.progress().advance(payload.length);
+    });
     if (batch.size() == BATCH_FILES) {
       sendBatch();
     }

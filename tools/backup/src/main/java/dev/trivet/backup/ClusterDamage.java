@@ -63,12 +63,11 @@ final class ClusterDamage {
   private ByteRanges search(ExtentSize extent) {
     long sizeBytes = extent.getSizeBytes();
     ByteRanges lost =
-        BackupCalls.retrying(
-            () ->
-                LostRanges.find(
-                    sizeBytes,
-                    (offset, length, received) ->
-                        calls.probeExtent(extent.getId(), offset, length, received)));
+        BackupCalls.retrying(() ->
+            LostRanges.find(
+                sizeBytes,
+                (offset, length, received) ->
+                    calls.probeExtent(extent.getId(), offset, length, received)));
     if (lost.count() <= MAX_RANGES) {
       return lost;
     }
@@ -79,12 +78,11 @@ final class ClusterDamage {
 
   List<ExtentRanges> ranges() {
     return known.entrySet().stream()
-        .map(
-            each ->
-                ExtentRanges.newBuilder()
-                    .setExtent(each.getKey())
-                    .addAllBounds(each.getValue().bounds())
-                    .build())
+        .map(each ->
+            ExtentRanges.newBuilder()
+                .setExtent(each.getKey())
+                .addAllBounds(each.getValue().bounds())
+                .build())
         .toList();
   }
 }

@@ -29,10 +29,9 @@ final class ExportNames {
     boolean isPath =
         !path.getFirst().equals(ENCODED_DIRECTORY)
             && path.stream()
-                .allMatch(
-                    each ->
-                        each.size() <= MAX_NAME_BYTES
-                            && !each.toStringUtf8().matches("(?s)\\.{0,2}|.*\0.*"));
+                .allMatch(each ->
+                    each.size() <= MAX_NAME_BYTES
+                        && !each.toStringUtf8().matches("(?s)\\.{0,2}|.*\0.*"));
     return isPath ? path : null;
   }
 

@@ -60,13 +60,12 @@ final class ExtentSources implements AutoCloseable {
     ExtentRanges source = sourceOf(extent);
     List<ReadExtentRequest> ranges =
         ByteRanges.ofBounds(source.getBoundsList()).at(offset, length).stream()
-            .map(
-                range ->
-                    ReadExtentRequest.newBuilder()
-                        .setId(source.getExtent().getId())
-                        .setOffset(range.offset())
-                        .setLength(range.length())
-                        .build())
+            .map(range ->
+                ReadExtentRequest.newBuilder()
+                    .setId(source.getExtent().getId())
+                    .setOffset(range.offset())
+                    .setLength(range.length())
+                    .build())
             .toList();
     ByteBuffer bytes = ByteBuffer.allocate(length);
     for (int next = 0; next < ranges.size(); ) {

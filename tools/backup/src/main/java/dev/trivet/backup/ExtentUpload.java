@@ -158,19 +158,18 @@ final class ExtentUpload implements AutoCloseable {
   private void write(ExtentSize extent, IntFunction<byte[]> pieces) {
     AtomicLong counted = new AtomicLong();
     var _ =
-        BackupCalls.retrying(
-            () -> {
-              progress.advance(-counted.getAndSet(0));
-              return calls.writeExtent(
-                  job,
-                  extent,
-                  piece -> {
-                    byte[] payload = pieces.apply(piece);
-                    counted.addAndGet(payload.length);
-                    progress.advance(payload.length);
-                    return payload;
-                  });
-            });
+        BackupCalls.retrying(() -> {
+          progress.advance(-counted.getAndSet(0));
+          return calls.writeExtent(
+              job,
+              extent,
+              piece -> {
+                byte[] payload = pieces.apply(piece);
+                counted.addAndGet(payload.length);
+                progress.advance(payload.length);
+                return payload;
+              });
+        });
   }
 
   /** Each damaged extent and its lost ranges, serialized. */

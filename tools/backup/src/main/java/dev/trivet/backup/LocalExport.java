@@ -72,10 +72,8 @@ public final class LocalExport implements AutoCloseable {
       keys.forEach(
           (key, _) -> target.check(List.of(ExportNames.encode(key)), /* isDirectory= */ false));
       var _ = target.makeDirectory(List.of());
-      keys.forEach(
-          (key, value) ->
-              write(
-                  key, List.of(ExportNames.encode(key)), /* isEncoded= */ true, 0, value::writeTo));
+      keys.forEach((key, value) ->
+          write(key, List.of(ExportNames.encode(key)), /* isEncoded= */ true, 0, value::writeTo));
       keys.nameLostKeys(index.end().getKeys(), losses);
     }
     return finish();
@@ -119,20 +117,18 @@ public final class LocalExport implements AutoCloseable {
     return index.sections().stream()
         .filter(each -> each.section().getKind() == kind && each.section().getName().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                ErrorCode.BUCKET_NOT_FOUND.exception(
-                    "backup " + report.getBackupId() + " has no bucket " + name));
+        .orElseThrow(() ->
+            ErrorCode.BUCKET_NOT_FOUND.exception(
+                "backup " + report.getBackupId() + " has no bucket " + name));
   }
 
   private static void forEach(
       SavedBucket bucket, List<String> paths, Consumer<SavedBucket.Blob> visitor) {
-    bucket.forEach(
-        blob -> {
-          if (blob.isCurrent() && paths.stream().anyMatch(path -> isBelow(blob, path))) {
-            visitor.accept(blob);
-          }
-        });
+    bucket.forEach(blob -> {
+      if (blob.isCurrent() && paths.stream().anyMatch(path -> isBelow(blob, path))) {
+        visitor.accept(blob);
+      }
+    });
   }
 
   /** A path may begin and end with a slash that the blob's name lacks. */

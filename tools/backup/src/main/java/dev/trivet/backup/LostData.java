@@ -53,12 +53,11 @@ public final class LostData {
       }
     } else {
       try (SavedBucket bucket = new SavedBucket(section, parts, chunks::read)) {
-        bucket.forEach(
-            blob -> {
-              if (bucket.lacksDataOf(blob)) {
-                sink.accept(bucket.nameOf(blob));
-              }
-            });
+        bucket.forEach(blob -> {
+          if (bucket.lacksDataOf(blob)) {
+            sink.accept(bucket.nameOf(blob));
+          }
+        });
       }
     }
   }

@@ -52,10 +52,8 @@ final class RowData {
         },
         part ->
             part.getPiecesBuilderList()
-                .forEach(
-                    piece ->
-                        redirect(
-                            piece.getExtentBuilder(), piece.getOffset(), piece.getLength(), to)));
+                .forEach(piece ->
+                    redirect(piece.getExtentBuilder(), piece.getOffset(), piece.getLength(), to)));
   }
 
   private static void redirect(Extent.Builder extent, long offset, long length, Redirection to) {

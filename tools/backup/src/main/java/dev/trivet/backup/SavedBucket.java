@@ -166,11 +166,10 @@ final class SavedBucket implements AutoCloseable {
    */
   void salvage(
       long takenMillis, Predicate<Piece> isDamaged, Consumer<RowChunk> target, Losses losses) {
-    forEach(
-        blob -> {
-          boolean isLatest = blob.isCurrent() || blob.object().getManifest().getIsDeleteMarker();
-          names.put(blob.row().getKey(), isLatest && isDescribed(blob) ? KEPT : DROPPED);
-        });
+    forEach(blob -> {
+      boolean isLatest = blob.isCurrent() || blob.object().getManifest().getIsDeleteMarker();
+      names.put(blob.row().getKey(), isLatest && isDescribed(blob) ? KEPT : DROPPED);
+    });
     BucketRecord.Builder bucket = record(takenMillis).toBuilder();
     bucket.clearObjectCount().clearSizeBytes().clearOldVersionCount().clearOldVersionBytes();
     List<SnapshotRow> parts = new ArrayList<>();

@@ -75,10 +75,9 @@ public final class PendingFiles implements Closeable {
 
   /** A file that cannot get its name fails the call that ends its batch. */
   public PendingFiles() {
-    this(
-        (_, failure) -> {
-          throw failure;
-        });
+    this((_, failure) -> {
+      throw failure;
+    });
   }
 
   public PendingFiles(Failures failures) {

@@ -63,16 +63,15 @@ public final class Workers implements AutoCloseable {
   }
 
   private void start(Runnable task) {
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException | Error e) {
-            failure.compareAndSet(null, e);
-          } finally {
-            slots.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        failure.compareAndSet(null, e);
+      } finally {
+        slots.release();
+      }
+    });
   }
 
   /** Waits for all tasks, and throws the first failure unless {@link #submit} has. */

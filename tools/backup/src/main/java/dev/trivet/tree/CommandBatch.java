@@ -139,12 +139,11 @@ final class CommandBatch implements AutoCloseable {
       return;
     }
     awaitAllBut(1);
-    directoryTimes.forEach(
-        (directory, nanos) ->
-            operations.add(
-                Operation.newBuilder()
-                    .setSetAttributes(
-                        SetAttributes.newBuilder().setInode(directory).setModifyTimeNanos(nanos))));
+    directoryTimes.forEach((directory, nanos) ->
+        operations.add(
+            Operation.newBuilder()
+                .setSetAttributes(
+                    SetAttributes.newBuilder().setInode(directory).setModifyTimeNanos(nanos))));
     List<Operation.Builder> command = List.copyOf(operations);
     ByteString bytes = ByteString.copyFrom(data, 0, dataBytes);
     Background<MutateResponse> previous = sent.peekLast();

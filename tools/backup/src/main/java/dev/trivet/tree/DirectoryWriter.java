@@ -206,12 +206,11 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
           long size =
               entry
                   .file()
-                  .copyTo(
-                      (offset, bytes) -> {
-                        write(out, offset, bytes.asReadOnlyByteBuffer());
-                        listener.copied(bytes.size());
-                        written.addAndGet(bytes.size());
-                      });
+                  .copyTo((offset, bytes) -> {
+                    write(out, offset, bytes.asReadOnlyByteBuffer());
+                    listener.copied(bytes.size());
+                    written.addAndGet(bytes.size());
+                  });
           if (written.get() < size && out.size() < size) {
             write(out, size - 1, ByteBuffer.allocate(1));
           }

@@ -206,11 +206,10 @@ public final class VolumeWriter implements TreeTarget.Browsable {
     Attributes made = make(parent, ByteString.EMPTY, source, xattrs);
     AtomicLong written = new AtomicLong();
     long length =
-        file.copyTo(
-            (offset, bytes) -> {
-              batch.write(made.getInode(), offset, bytes);
-              written.addAndGet(bytes.size());
-            });
+        file.copyTo((offset, bytes) -> {
+          batch.write(made.getInode(), offset, bytes);
+          written.addAndGet(bytes.size());
+        });
     setAttributes(made, source.toBuilder().setSizeBytes(length).build(), xattrs);
     link(parent, name, made);
     return written.get();

@@ -45,12 +45,11 @@ final class ClosedLoop {
       WireClient wire, List<WireConnection> connections, Meter meter, int clients, Calls calls)
       throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(wire, meter, clients, calls);
-    wire.execute(
-        () -> {
-          for (int client = 0; client < clients; client++) {
-            loop.new Client(connections.get(client % connections.size())).next();
-          }
-        });
+    wire.execute(() -> {
+      for (int client = 0; client < clients; client++) {
+        loop.new Client(connections.get(client % connections.size())).next();
+      }
+    });
     return loop;
   }
 

@@ -54,14 +54,13 @@ public final class Stopwatch {
     List<Callable<Long>> loops = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       int thread = i;
-      loops.add(
-          () -> {
-            long count = 0;
-            do {
-              step.run(thread, count++);
-            } while (count < maxSteps && System.nanoTime() - began < duration.toNanos());
-            return count;
-          });
+      loops.add(() -> {
+        long count = 0;
+        do {
+          step.run(thread, count++);
+        } while (count < maxSteps && System.nanoTime() - began < duration.toNanos());
+        return count;
+      });
     }
     long total = runAll(loops, threads).stream().mapToLong(Long::longValue).sum();
     return rate(total, began, cpuBefore);

@@ -19,13 +19,12 @@ final class WatchBenchTest {
     AtomicInteger puts = new AtomicInteger();
 
     try (SmallNode node = SmallNode.with(watches)) {
-      node.tells(
-          put -> {
-            if (puts.incrementAndGet() == 3) {
-              node.refusesAfterLosing(ErrorCode.NO_LEADER, 1);
-            }
-            watches.tell(put);
-          });
+      node.tells(put -> {
+        if (puts.incrementAndGet() == 3) {
+          node.refusesAfterLosing(ErrorCode.NO_LEADER, 1);
+        }
+        watches.tell(put);
+      });
       LoadReport report = WatchBench.run(load(node), Access.OPEN);
 
       assertThat(puts).hasValueGreaterThan(10);

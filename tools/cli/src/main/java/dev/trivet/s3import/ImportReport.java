@@ -71,10 +71,9 @@ public final class ImportReport {
   private static String printable(String text) {
     StringBuilder escaped = new StringBuilder();
     text.chars()
-        .forEach(
-            c ->
-                escaped.append(
-                    Character.isISOControl(c) ? "\\x%02x".formatted(c) : Character.toString(c)));
+        .forEach(c ->
+            escaped.append(
+                Character.isISOControl(c) ? "\\x%02x".formatted(c) : Character.toString(c)));
     return escaped.toString();
   }
 }

@@ -132,16 +132,15 @@ final class Inventory implements AutoCloseable {
   private Digest list(Listing listing, Lister lister) {
     Digest digest = new Digest();
     try {
-      lister.forEach(
-          version -> {
-            records.add(encode(listing, digest.entries++, version));
-            digest.versions +=
-                hash(version.key() + '\0' + version.id().getVersionId() + version.id().getEtag());
-            if (version.isLatest() && !version.isDeleteMarker()) {
-              digest.currentKeys += hash(version.key());
-            }
-            report.showListed(digest.entries);
-          });
+      lister.forEach(version -> {
+        records.add(encode(listing, digest.entries++, version));
+        digest.versions +=
+            hash(version.key() + '\0' + version.id().getVersionId() + version.id().getEtag());
+        if (version.isLatest() && !version.isDeleteMarker()) {
+          digest.currentKeys += hash(version.key());
+        }
+        report.showListed(digest.entries);
+      });
       finished.add(listing);
     } catch (IOException e) {
       failures.add(e);

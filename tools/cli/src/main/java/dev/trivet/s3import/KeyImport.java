@@ -146,11 +146,10 @@ record KeyImport(
       if (proceeds("copy", version.key())) {
         latest = copy(version, latest).getVersion();
       }
-      report.count(
-          counts ->
-              counts
-                  .setCopied(counts.getCopied() + 1)
-                  .setCopiedBytes(counts.getCopiedBytes() + version.sizeBytes()));
+      report.count(counts ->
+          counts
+              .setCopied(counts.getCopied() + 1)
+              .setCopiedBytes(counts.getCopiedBytes() + version.sizeBytes()));
     }
     for (SourceVersion version : wanted.subList(missing.size(), wanted.size())) {
       Manifest copy = imported.get(version.id());

@@ -85,9 +85,8 @@ public final class ResumableUpload {
                   .build())
           .getUploadsList()
           .stream()
-          .filter(
-              upload ->
-                  upload.getKey().equals(request.getKey()) && !upload.getResumeToken().isEmpty())
+          .filter(upload ->
+              upload.getKey().equals(request.getKey()) && !upload.getResumeToken().isEmpty())
           .toList();
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.PERMISSION_DENIED) {

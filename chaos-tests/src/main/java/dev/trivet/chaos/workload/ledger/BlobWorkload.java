@@ -91,12 +91,11 @@ public final class BlobWorkload implements Workload {
       try (TrivetClient one = Clusters.connect(List.of(endpoint))) {
         ledger
             .acknowledged()
-            .forEach(
-                (name, digest) -> {
-                  if (broken.size() < MOST_BROKEN) {
-                    check(one, endpoint, name, digest, broken);
-                  }
-                });
+            .forEach((name, digest) -> {
+              if (broken.size() < MOST_BROKEN) {
+                check(one, endpoint, name, digest, broken);
+              }
+            });
         List<BlobList.Named> listed = new ArrayList<>();
         one.blobs()
             .forEach(

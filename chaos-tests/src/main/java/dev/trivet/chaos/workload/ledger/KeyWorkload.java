@@ -113,12 +113,11 @@ public final class KeyWorkload implements Workload {
     Map<String, String> values = new HashMap<>();
     stored.forEach((key, pair) -> values.put(key, pair.getValue().toString(UTF_8)));
     List<String> broken = new ArrayList<>(ledger.differences(values));
-    stored.forEach(
-        (key, pair) -> {
-          if (pair.getVersion() != 1) {
-            broken.add("key " + key + " was written " + pair.getVersion() + " times");
-          }
-        });
+    stored.forEach((key, pair) -> {
+      if (pair.getVersion() != 1) {
+        broken.add("key " + key + " was written " + pair.getVersion() + " times");
+      }
+    });
     broken.addAll(checkWatch(stored));
     return broken;
   }
@@ -141,15 +140,14 @@ public final class KeyWorkload implements Workload {
         broken.add("the watch saw key " + pair.getKey().toString(UTF_8) + " twice");
       }
     }
-    stored.forEach(
-        (key, pair) -> {
-          Long revision = revisions.get(key);
-          if (revision == null || revision != pair.getModRevision()) {
-            broken.add(
-                "key %s has revision %d, the watch saw it at %s"
-                    .formatted(key, pair.getModRevision(), revision));
-          }
-        });
+    stored.forEach((key, pair) -> {
+      Long revision = revisions.get(key);
+      if (revision == null || revision != pair.getModRevision()) {
+        broken.add(
+            "key %s has revision %d, the watch saw it at %s"
+                .formatted(key, pair.getModRevision(), revision));
+      }
+    });
     return broken;
   }
 

@@ -42,15 +42,14 @@ public final class Ledger {
    */
   public synchronized List<String> differences(Map<String, String> stored) {
     List<String> broken = new ArrayList<>();
-    acknowledged.forEach(
-        (name, content) -> {
-          String there = stored.get(name);
-          if (there == null) {
-            broken.add("acknowledged " + name + " is lost");
-          } else if (!there.equals(content)) {
-            broken.add(name + " has other content than was acknowledged");
-          }
-        });
+    acknowledged.forEach((name, content) -> {
+      String there = stored.get(name);
+      if (there == null) {
+        broken.add("acknowledged " + name + " is lost");
+      } else if (!there.equals(content)) {
+        broken.add(name + " has other content than was acknowledged");
+      }
+    });
     for (String name : stored.keySet()) {
       if (!acknowledged.containsKey(name) && !unknown.contains(name)) {
         broken.add(name + " is there although its write was refused");

@@ -82,13 +82,12 @@ final class LockModel {
     List<Run.Actor> actors = new ArrayList<>(List.of(this::disturb));
     for (Mount mount : mounts) {
       Program program = new Program(mount);
-      actors.add(
-          () -> {
-            while (!isOver) {
-              program.takeTurn();
-              World.pause(random.nextInt(60));
-            }
-          });
+      actors.add(() -> {
+        while (!isOver) {
+          program.takeTurn();
+          World.pause(random.nextInt(60));
+        }
+      });
     }
     world.startFaults();
 

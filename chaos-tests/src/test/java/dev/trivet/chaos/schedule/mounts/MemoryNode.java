@@ -178,13 +178,11 @@ final class MemoryNode implements CommandLog {
   @Override
   public CompletableFuture<Committed> propose(Command command) {
     return readBarrier()
-        .thenApply(
-            _ ->
-                Run.atomically(
-                    () -> {
-                      Outcome outcome = apply(command);
-                      return new Committed(appliedIndex(), outcome);
-                    }));
+        .thenApply(_ ->
+            Run.atomically(() -> {
+              Outcome outcome = apply(command);
+              return new Committed(appliedIndex(), outcome);
+            }));
   }
 
   @Override

@@ -143,14 +143,13 @@ final class World {
   void passLease() {
     Command check = Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(100)).build();
     for (long millis = 0; millis <= LEASE.getMillis(); millis += 1000) {
-      atomically(
-          () -> {
-            node().skip(1000);
-            sessions.stream()
-                .filter(each -> !each.isOver())
-                .forEach(each -> node().accept(each.renewal()));
-            return node().apply(check);
-          });
+      atomically(() -> {
+        node().skip(1000);
+        sessions.stream()
+            .filter(each -> !each.isOver())
+            .forEach(each -> node().accept(each.renewal()));
+        return node().apply(check);
+      });
     }
   }
 
@@ -260,20 +259,18 @@ final class World {
 
   /** As a snapshot does. */
   void sealJournals() {
-    atomically(
-        () -> {
-          MemoryHolders.sealJournals(node());
-          return node();
-        });
+    atomically(() -> {
+      MemoryHolders.sealJournals(node());
+      return node();
+    });
   }
 
   /** As the leader does in the background. */
   void closeSealedJournals() {
-    atomically(
-        () -> {
-          holders.closeSealedJournals(node());
-          return node();
-        });
+    atomically(() -> {
+      holders.closeSealedJournals(node());
+      return node();
+    });
   }
 
   ByteBuffer committed(long inode) {
@@ -282,13 +279,12 @@ final class World {
 
   /** What a file would hold if all mounts and one holder were lost now. */
   ByteBuffer durable(long inode) {
-    return atomically(
-        () -> {
-          MemoryNode survivor = node().copy();
-          MemoryHolders.sealJournals(survivor);
-          holders.closeSealedJournals(survivor);
-          return survivor.content(volume, inode);
-        });
+    return atomically(() -> {
+      MemoryNode survivor = node().copy();
+      MemoryHolders.sealJournals(survivor);
+      holders.closeSealedJournals(survivor);
+      return survivor.content(volume, inode);
+    });
   }
 
   void close() {

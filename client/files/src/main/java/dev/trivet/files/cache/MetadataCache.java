@@ -169,12 +169,11 @@ public final class MetadataCache {
     if (sequence > committedSequence.getAsLong()) {
       return new CacheMiss(() -> awaitCommit.accept(sequence));
     }
-    return new CacheMiss(
-        () -> {
-          if (!loader.loadInode(number)) {
-            ifGone.run();
-          }
-        });
+    return new CacheMiss(() -> {
+      if (!loader.loadInode(number)) {
+        ifGone.run();
+      }
+    });
   }
 
   private static RuntimeException gone(long number) {
@@ -432,12 +431,11 @@ public final class MetadataCache {
   public List<DirectoryName> list(long number, ByteString after) {
     while (true) {
       Inode inode =
-          run(
-              () -> {
-                Inode found = reference(number);
-                found.pin();
-                return found;
-              });
+          run(() -> {
+            Inode found = reference(number);
+            found.pin();
+            return found;
+          });
       try {
         List<DirectoryName> known = listIfKnown(inode, after);
         List<DirectoryName> names = known != null ? known : loader.loadNames(inode, after);
@@ -461,14 +459,13 @@ public final class MetadataCache {
   /** A miss whose loader needs an inode to stay cached. */
   private CacheMiss miss(Inode inode, Runnable loader) {
     inode.pin();
-    return new CacheMiss(
-        () -> {
-          try {
-            loader.run();
-          } finally {
-            unpin(inode);
-          }
-        });
+    return new CacheMiss(() -> {
+      try {
+        loader.run();
+      } finally {
+        unpin(inode);
+      }
+    });
   }
 
   private synchronized void unpin(Inode inode) {

@@ -166,15 +166,14 @@ public final class OpenFile extends BufferedFile {
     Payload payload = copyOf(Math.max(0, offset), data.duplicate());
     Write.Builder write = Write.newBuilder().setInode(number()).setAppend(offset == APPEND);
     prepareProposal(payload);
-    changes.decide(
-        () ->
-            changes.mayAccept(/* isPlain= */ false, inode) && tryBuffer(offset, data)
-                ? Decision.ACCEPTED
-                : changes.propose(
-                    List.of(changes.proposed(Operation.newBuilder().setWrite(write))),
-                    payload,
-                    (sequence, result) -> proposals.committed(sequence),
-                    inode));
+    changes.decide(() ->
+        changes.mayAccept(/* isPlain= */ false, inode) && tryBuffer(offset, data)
+            ? Decision.ACCEPTED
+            : changes.propose(
+                List.of(changes.proposed(Operation.newBuilder().setWrite(write))),
+                payload,
+                (sequence, result) -> proposals.committed(sequence),
+                inode));
   }
 
   /**
@@ -320,11 +319,10 @@ public final class OpenFile extends BufferedFile {
     var unused =
         decision
             .outcome()
-            .exceptionally(
-                failure -> {
-                  Threads.execute(() -> action.accept((RuntimeException) failure));
-                  return OperationResult.getDefaultInstance();
-                });
+            .exceptionally(failure -> {
+              Threads.execute(() -> action.accept((RuntimeException) failure));
+              return OperationResult.getDefaultInstance();
+            });
   }
 
   /**
@@ -382,10 +380,9 @@ public final class OpenFile extends BufferedFile {
               .setModifyTimeNanos(before.getModifyTimeNanos());
       operations.add(changes.accepted(Operation.newBuilder().setSetAttributes(times), time));
     }
-    inode.update(
-        each ->
-            each.setSizeBytes(Math.max(before.getSizeBytes(), layer.end()))
-                .setStoredBytes(before.getStoredBytes() + layer.bytesFrom(before.getSizeBytes())));
+    inode.update(each ->
+        each.setSizeBytes(Math.max(before.getSizeBytes(), layer.end()))
+            .setStoredBytes(before.getStoredBytes() + layer.bytesFrom(before.getSizeBytes())));
     layer.sequence = changes.record(operations, layer.payload, this::entryCommitted, inode);
   }
 
@@ -438,16 +435,15 @@ public final class OpenFile extends BufferedFile {
   public OperationResult decide(
       Operation.Builder operation, @Nullable Payload payload, OpenFile source) {
     prepareProposal(payload);
-    return changes.make(
-        () -> {
-          boolean hasNoFeed = changes.mayAccept(/* isPlain= */ false, inode, source.inode);
-          return changes.propose(
-              List.of(changes.proposed(operation)),
-              payload,
-              hasNoFeed ? this::adopt : JournalEntry.Listener.NONE,
-              inode,
-              source.inode);
-        });
+    return changes.make(() -> {
+      boolean hasNoFeed = changes.mayAccept(/* isPlain= */ false, inode, source.inode);
+      return changes.propose(
+          List.of(changes.proposed(operation)),
+          payload,
+          hasNoFeed ? this::adopt : JournalEntry.Listener.NONE,
+          inode,
+          source.inode);
+    });
   }
 
   private void prepareProposal(@Nullable Payload payload) {
@@ -459,12 +455,11 @@ public final class OpenFile extends BufferedFile {
 
   private void adopt(long sequence, OperationResult result) {
     Attributes stored = result.getAttributes();
-    inode.update(
-        each ->
-            each.setSizeBytes(Math.max(each.getSizeBytes(), stored.getSizeBytes()))
-                .setReservedEnd(stored.getReservedEnd())
-                .setModifyTimeNanos(stored.getModifyTimeNanos())
-                .setChangeTimeNanos(stored.getChangeTimeNanos()));
+    inode.update(each ->
+        each.setSizeBytes(Math.max(each.getSizeBytes(), stored.getSizeBytes()))
+            .setReservedEnd(stored.getReservedEnd())
+            .setModifyTimeNanos(stored.getModifyTimeNanos())
+            .setChangeTimeNanos(stored.getChangeTimeNanos()));
     adoptSizes(stored);
     cache.changed(inode, sequence);
   }

@@ -87,16 +87,15 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
    */
   public OpenFile open(long number) {
     try {
-      return cache.run(
-          () -> {
-            Inode inode = cache.inode(number);
-            if (inode.isRemoved() && !isOpen(inode) && !changes.orphans().contains(number)) {
-              throw new ErrnoException(Errno.ESTALE);
-            }
-            OpenFile file = track(inode);
-            file.handles++;
-            return file;
-          });
+      return cache.run(() -> {
+        Inode inode = cache.inode(number);
+        if (inode.isRemoved() && !isOpen(inode) && !changes.orphans().contains(number)) {
+          throw new ErrnoException(Errno.ESTALE);
+        }
+        OpenFile file = track(inode);
+        file.handles++;
+        return file;
+      });
     } catch (TrivetException e) {
       throw e.code() == ErrorCode.NO_ENTRY ? new ErrnoException(Errno.ESTALE) : e;
     }
@@ -120,14 +119,13 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
    * process.
    */
   public void adopt(long number, int handles, boolean isLinkable) {
-    cache.run(
-        () -> {
-          OpenFile file = track(cache.inode(number));
-          file.handles += handles;
-          file.isLinkable = isLinkable;
-          file.mayLackDescriptor = true;
-          return file;
-        });
+    cache.run(() -> {
+      OpenFile file = track(cache.inode(number));
+      file.handles += handles;
+      file.isLinkable = isLinkable;
+      file.mayLackDescriptor = true;
+      return file;
+    });
   }
 
   /** As {@link Changes#mayAccept}, for a change of an inode that may have buffered writes. */
@@ -184,15 +182,14 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   private void flushInBackground(OpenFile file) {
     file.backgroundFlush =
         file.flush()
-            .exceptionally(
-                failure -> {
-                  failed(
-                      file,
-                      failure instanceof CompletionException && failure.getCause() != null
-                          ? failure.getCause()
-                          : failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              failed(
+                  file,
+                  failure instanceof CompletionException && failure.getCause() != null
+                      ? failure.getCause()
+                      : failure);
+              return null;
+            });
   }
 
   private void failed(OpenFile file, Throwable failure) {
@@ -379,10 +376,8 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
         }
       }
     }
-    pending.forEach(
-        (inode, journaled) ->
-            Futures.join(
-                isNeeded.test(inode) ? journaled : journaled.exceptionally(unused -> null)));
+    pending.forEach((inode, journaled) ->
+        Futures.join(isNeeded.test(inode) ? journaled : journaled.exceptionally(unused -> null)));
   }
 
   /**

@@ -272,11 +272,10 @@ public final class FileLocks {
   public boolean mayGuardStores(long inode, Predicate<ProcessLock> condition) {
     List<ProcessLock> locks = locks(inode);
     return locks.stream()
-            .anyMatch(
-                lock ->
-                    lock.range().getIsExclusive()
-                        && condition.test(lock)
-                        && !SqliteGuard.isOfDatabase(lock))
+            .anyMatch(lock ->
+                lock.range().getIsExclusive()
+                    && condition.test(lock)
+                    && !SqliteGuard.isOfDatabase(lock))
         && !memory.contains(inode)
         && !sqlite.hasConnection(locks);
   }

@@ -155,14 +155,13 @@ final class GrantedLocks {
     List<LockUpdate> files = new ArrayList<>();
     synchronized (this) {
       epoch = latest;
-      granted.forEach(
-          (inode, ranges) ->
-              files.add(
-                  LockUpdate.newBuilder()
-                      .setInode(inode)
-                      .addAllRanges(ranges)
-                      .setIsHeld(true)
-                      .build()));
+      granted.forEach((inode, ranges) ->
+          files.add(
+              LockUpdate.newBuilder()
+                  .setInode(inode)
+                  .addAllRanges(ranges)
+                  .setIsHeld(true)
+                  .build()));
     }
     boolean isAccepted = keeperOf(epoch).report(epoch, files);
     synchronized (this) {

@@ -42,11 +42,10 @@ final class SharedMemoryGuard {
     return !range.getIsExclusive()
         && (range.getStart() == range.getEnd() || range.getEnd() == Long.MAX_VALUE)
         && held.stream()
-            .anyMatch(
-                lock ->
-                    lock.owner() == wanted.owner()
-                        && lock.range().getIsExclusive()
-                        && lock.overlaps(range));
+            .anyMatch(lock ->
+                lock.owner() == wanted.owner()
+                    && lock.range().getIsExclusive()
+                    && lock.overlaps(range));
   }
 
   /** Runs an action during which a write-back counts as if the file's locks were shared already. */

@@ -51,11 +51,10 @@ final class SqliteGuard {
    */
   boolean hasConnection(List<ProcessLock> locks) {
     return locks.stream()
-        .anyMatch(
-            lock ->
-                lock.range().getEnd() == CONNECTION_LOCK
-                    && lock.range().getStart() >= FIRST_WAL_LOCK
-                    && locksDatabase(lock.owner()));
+        .anyMatch(lock ->
+            lock.range().getEnd() == CONNECTION_LOCK
+                && lock.range().getStart() >= FIRST_WAL_LOCK
+                && locksDatabase(lock.owner()));
   }
 
   static boolean isOfDatabase(ProcessLock lock) {

@@ -124,13 +124,12 @@ public final class ExtendedAttributes {
       changes.record(Operation.newBuilder().setSetXattr(change), now, inode);
     }
     cache.setXattrs(inode, after);
-    inode.update(
-        each -> {
-          each.setChangeTimeNanos(now);
-          if (change.hasMode()) {
-            Modes.setPermissions(each, change.getMode());
-          }
-        });
+    inode.update(each -> {
+      each.setChangeTimeNanos(now);
+      if (change.hasMode()) {
+        Modes.setPermissions(each, change.getMode());
+      }
+    });
   }
 
   private static Xattrs changed(Xattrs before, SetXattr change) {

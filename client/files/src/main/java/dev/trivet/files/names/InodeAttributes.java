@@ -73,11 +73,10 @@ public final class InodeAttributes {
     }
     Operation operation = changes.proposed(Operation.newBuilder().setSetAttributes(change));
     CompletableFuture<Void> committed =
-        cache.<@Nullable CompletableFuture<Void>>run(
-            () -> {
-              InodeRules.requireChangeable(cache.inode(change.getInode()).attributes(), change);
-              return file.flushWith(operation);
-            });
+        cache.<@Nullable CompletableFuture<Void>>run(() -> {
+          InodeRules.requireChangeable(cache.inode(change.getInode()).attributes(), change);
+          return file.flushWith(operation);
+        });
     if (committed == null) {
       return false;
     }

@@ -51,11 +51,10 @@ public final class Namespace {
 
   /** Null if there is no such name. */
   public @Nullable Attributes lookup(long parent, ByteString name) {
-    return cache.<@Nullable Attributes>run(
-        () -> {
-          Inode found = find(cache.reference(parent), name);
-          return found == null ? null : found.visibleAttributes();
-        });
+    return cache.<@Nullable Attributes>run(() -> {
+      Inode found = find(cache.reference(parent), name);
+      return found == null ? null : found.visibleAttributes();
+    });
   }
 
   public CreateRace createRace(MakeNode node) {
@@ -200,10 +199,9 @@ public final class Namespace {
     space.add(
         FileLimits.INODE_BYTES,
         fits ->
-            changes.make(
-                () ->
-                    new RenameChange(this, cache, changes, files, rename)
-                        .make(whiteout, fits, numbers)));
+            changes.make(() ->
+                new RenameChange(this, cache, changes, files, rename)
+                    .make(whiteout, fits, numbers)));
   }
 
   /**
@@ -213,15 +211,14 @@ public final class Namespace {
    */
   private void prepareRename(Rename rename) {
     List<Inode> involved =
-        cache.run(
-            () -> {
-              Inode moved = find(cache.reference(rename.getOldParent()), rename.getOldName());
-              if (moved == null) {
-                return List.of();
-              }
-              Inode target = find(cache.reference(rename.getNewParent()), rename.getNewName());
-              return target == null ? List.of(moved) : List.of(moved, target);
-            });
+        cache.run(() -> {
+          Inode moved = find(cache.reference(rename.getOldParent()), rename.getOldName());
+          if (moved == null) {
+            return List.of();
+          }
+          Inode target = find(cache.reference(rename.getNewParent()), rename.getNewName());
+          return target == null ? List.of(moved) : List.of(moved, target);
+        });
     if (involved.isEmpty()) {
       return;
     }

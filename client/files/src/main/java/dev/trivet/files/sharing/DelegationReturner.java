@@ -314,17 +314,16 @@ final class DelegationReturner {
     parts
         .files()
         .startFlush(inode -> true)
-        .forEach(
-            (inode, journaled) -> {
-              try {
-                Futures.join(journaled);
-              } catch (TrivetException e) {
-                if (!mayKeep || kept.size() == DelegationRules.MAX_AT_ONCE) {
-                  throw e;
-                }
-                kept.add(inode);
-              }
-            });
+        .forEach((inode, journaled) -> {
+          try {
+            Futures.join(journaled);
+          } catch (TrivetException e) {
+            if (!mayKeep || kept.size() == DelegationRules.MAX_AT_ONCE) {
+              throw e;
+            }
+            kept.add(inode);
+          }
+        });
     return kept;
   }
 

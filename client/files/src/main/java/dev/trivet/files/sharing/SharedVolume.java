@@ -224,11 +224,10 @@ public final class SharedVolume {
 
   private void await(BooleanSupplier isDone, Duration limit) {
     try {
-      Caller.await(
-          () -> {
-            follower.await(isDone, limit);
-            return true;
-          });
+      Caller.await(() -> {
+        follower.await(isDone, limit);
+        return true;
+      });
     } catch (TrivetException unused) {
       // The caller has left, so no program gets the result.
     }

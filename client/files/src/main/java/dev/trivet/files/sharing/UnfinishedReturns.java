@@ -180,14 +180,13 @@ final class UnfinishedReturns {
   /** Adds the stalled inodes whose next attempt is due, and removes those that must wait. */
   void adjust(RangeSet<Long> due) {
     long now = parts.cluster().nanoTime();
-    stalls.forEach(
-        (inode, stall) -> {
-          if (now - stall.nanos() >= RETRY.toNanos()) {
-            due.add(Ownership.rangeOf(inode));
-          } else {
-            due.remove(Ownership.rangeOf(inode));
-          }
-        });
+    stalls.forEach((inode, stall) -> {
+      if (now - stall.nanos() >= RETRY.toNanos()) {
+        due.add(Ownership.rangeOf(inode));
+      } else {
+        due.remove(Ownership.rangeOf(inode));
+      }
+    });
     writeBacks.keySet().forEach(inode -> due.remove(Ownership.rangeOf(inode)));
   }
 

@@ -202,12 +202,10 @@ public final class FileBuffer {
 
   private static void cut(List<FileRange> ranges, long size) {
     ranges.removeIf(range -> range.offset() >= size);
-    ranges.replaceAll(
-        range ->
-            range.end() <= size
-                ? range
-                : new FileRange(
-                    range.offset(), range.bytes().slice(0, (int) (size - range.offset()))));
+    ranges.replaceAll(range ->
+        range.end() <= size
+            ? range
+            : new FileRange(range.offset(), range.bytes().slice(0, (int) (size - range.offset()))));
   }
 
   boolean hasUnjournaled() {

@@ -36,10 +36,9 @@ final class SliceCacheTest {
       }
       long[] found =
           Stream.concat(cached(FILE, base, 200).stream(), cached(FILE, base + 200, 200).stream())
-              .flatMapToLong(
-                  each ->
-                      LongStream.range(0, each.length())
-                          .map(i -> 1000 * each.idLow() + each.extentOffset() + i))
+              .flatMapToLong(each ->
+                  LongStream.range(0, each.length())
+                      .map(i -> 1000 * each.idLow() + each.extentOffset() + i))
               .toArray();
       assertThat(found).isEqualTo(expected);
     }

@@ -91,11 +91,10 @@ final class LockOrderTest {
   }
 
   private void inCache(Runnable action) {
-    cache.run(
-        () -> {
-          action.run();
-          return true;
-        });
+    cache.run(() -> {
+      action.run();
+      return true;
+    });
   }
 
   private static void under(ReentrantLock lock, Runnable action) {

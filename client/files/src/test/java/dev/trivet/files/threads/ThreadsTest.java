@@ -22,13 +22,12 @@ final class ThreadsTest {
     try {
       for (int i = 0; i < carriers; i++) {
         program.add(
-            Thread.startVirtualThread(
-                () -> {
-                  computing.add(Thread.currentThread());
-                  while (!isDone.get()) {
-                    Thread.onSpinWait();
-                  }
-                }));
+            Thread.startVirtualThread(() -> {
+              computing.add(Thread.currentThread());
+              while (!isDone.get()) {
+                Thread.onSpinWait();
+              }
+            }));
       }
       await().until(() -> computing.size() == carriers);
 

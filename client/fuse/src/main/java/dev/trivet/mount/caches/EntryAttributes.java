@@ -139,12 +139,11 @@ public final class EntryAttributes {
 
   /** Repeats the rejected notifications, and returns whether none up to a position is left. */
   public synchronized boolean hasDropped(long position) {
-    overtaken.removeIf(
-        each -> {
-          // Read first, so that the last notification follows the response.
-          boolean hasArrived = isOver(each.delivery());
-          return dropAttributes.test(each.inode()) || hasArrived;
-        });
+    overtaken.removeIf(each -> {
+      // Read first, so that the last notification follows the response.
+      boolean hasArrived = isOver(each.delivery());
+      return dropAttributes.test(each.inode()) || hasArrived;
+    });
     return overtaken.isEmpty() || overtaken.getFirst().position() > position;
   }
 

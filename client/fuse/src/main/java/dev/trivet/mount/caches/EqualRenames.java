@@ -108,11 +108,10 @@ public final class EqualRenames {
   }
 
   private synchronized void restarted(int thread, long directory) {
-    lookups.replaceAll(
-        (key, each) ->
-            Math.max(key, 0) == thread && each.name().parent() == directory
-                ? new Lookup(each.name(), each.inode(), each.nanos(), false)
-                : each);
+    lookups.replaceAll((key, each) ->
+        Math.max(key, 0) == thread && each.name().parent() == directory
+            ? new Lookup(each.name(), each.inode(), each.nanos(), false)
+            : each);
   }
 
   /** A notification voids the attributes in all responses that are on their way. */

@@ -60,10 +60,9 @@ final class RemovedLinks {
       long oldest = nanoTime.getAsLong() - LIMIT.toNanos();
       removals
           .values()
-          .removeIf(
-              each ->
-                  (thread != UNKNOWN_THREAD && each.thread() == thread)
-                      || each.beganNanos() - oldest <= 0);
+          .removeIf(each ->
+              (thread != UNKNOWN_THREAD && each.thread() == thread)
+                  || each.beganNanos() - oldest <= 0);
     }
   }
 }

@@ -73,15 +73,14 @@ public final class RequestStatistics {
     page.counter(
         "trivet_mount_written_bytes_total", "Bytes written.", writtenBytes.get(), "volume", volume);
     Map.of("io", ioErrors, "no_space", spaceErrors)
-        .forEach(
-            (error, count) ->
-                page.counter(
-                    "trivet_mount_errors_total",
-                    "Requests that failed with EIO, or with ENOSPC.",
-                    count.get(),
-                    "volume",
-                    volume,
-                    "error",
-                    error));
+        .forEach((error, count) ->
+            page.counter(
+                "trivet_mount_errors_total",
+                "Requests that failed with EIO, or with ENOSPC.",
+                count.get(),
+                "volume",
+                volume,
+                "error",
+                error));
   }
 }

@@ -76,11 +76,10 @@ public final class MappedPages {
     try {
       // Any number of programs can unlock at once, so their threads must not count as busy.
       var _ =
-          Caller.await(
-              () -> {
-                fetched.await();
-                return true;
-              });
+          Caller.await(() -> {
+            fetched.await();
+            return true;
+          });
     } catch (TrivetException _) {
       // The lock ends all the same.
     }

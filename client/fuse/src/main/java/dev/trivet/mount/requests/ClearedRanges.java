@@ -61,11 +61,10 @@ final class ClearedRanges {
     try {
       // The drop waits for write-backs, so this thread must not count as busy.
       var _ =
-          Caller.await(
-              () -> {
-                connected.dropPages(inode, offset, length);
-                return true;
-              });
+          Caller.await(() -> {
+            connected.dropPages(inode, offset, length);
+            return true;
+          });
     } finally {
       ranges.remove(inode, range);
     }

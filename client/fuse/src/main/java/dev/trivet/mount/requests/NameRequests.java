@@ -69,9 +69,8 @@ final class NameRequests {
   private static boolean awaitOtherName(SharedMount mount, ChangedName name, long inode) {
     SharedVolume volume = mount.files().sharing();
     boolean isCached =
-        volume.hasOutdatedName(
-            each ->
-                each.inode() == inode && !name.equals(new ChangedName(each.parent(), each.name())));
+        volume.hasOutdatedName(each ->
+            each.inode() == inode && !name.equals(new ChangedName(each.parent(), each.name())));
     if (isCached) {
       // All of them, because the kernel starts a call again only once.
       volume.awaitExpired(_ -> true);

@@ -264,12 +264,11 @@ public final class ResumeFile implements AutoCloseable {
   /** After a crash a count may be too high, which only keeps an unlinked file until the unmount. */
   public synchronized List<Entry> openFiles() {
     return slots.values().stream()
-        .map(
-            slot ->
-                new Entry(
-                    content.get(JAVA_LONG, slot),
-                    handles(slot),
-                    content.get(JAVA_INT, slot + TEMPORARY_OFFSET) != 0))
+        .map(slot ->
+            new Entry(
+                content.get(JAVA_LONG, slot),
+                handles(slot),
+                content.get(JAVA_INT, slot + TEMPORARY_OFFSET) != 0))
         .toList();
   }
 

@@ -257,9 +257,8 @@ public final class KernelPages {
       drops.put(result, inode);
       PageDropper.Drop drop = connected.dropper().start(inode, updatesSize);
       var _ =
-          drop.done.thenAccept(
-              isDropped ->
-                  result.complete(ended(connected, result, inode, isDropped, drop.isGone)));
+          drop.done.thenAccept(isDropped ->
+              result.complete(ended(connected, result, inode, isDropped, drop.isGone)));
     }
   }
 

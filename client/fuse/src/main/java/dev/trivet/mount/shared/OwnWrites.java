@@ -119,17 +119,16 @@ final class OwnWrites {
     deferred++;
     Thread.ofVirtual()
         .name("write-response")
-        .start(
-            () -> {
-              try {
-                if (await(drop, pages, isCached)) {
-                  emptied(pages, fills);
-                }
-              } finally {
-                kernel.respondWritten(unique, acceptedBytes);
-                responded();
-              }
-            });
+        .start(() -> {
+          try {
+            if (await(drop, pages, isCached)) {
+              emptied(pages, fills);
+            }
+          } finally {
+            kernel.respondWritten(unique, acceptedBytes);
+            responded();
+          }
+        });
     return true;
   }
 

@@ -273,11 +273,8 @@ final class PageDropper {
   synchronized boolean isShellBeforeDrop(Request request) {
     return request.pid() != 0
         && running.values().stream()
-            .anyMatch(
-                drop ->
-                    drop.pid == request.pid()
-                        && drop.inode == request.node()
-                        && !drop.isUpdatingSize);
+            .anyMatch(drop ->
+                drop.pid == request.pid() && drop.inode == request.node() && !drop.isUpdatingSize);
   }
 
   /**

@@ -72,33 +72,31 @@ final class VolumeChannel extends FileChannel {
   @Override
   public int read(ByteBuffer target) throws IOException {
     requireReadable();
-    return positioned(
-        () -> {
-          int count = readAt(position, target);
-          position += Math.max(0, count);
-          return count;
-        });
+    return positioned(() -> {
+      int count = readAt(position, target);
+      position += Math.max(0, count);
+      return count;
+    });
   }
 
   @Override
   public long read(ByteBuffer[] targets, int offset, int length) throws IOException {
     Objects.checkFromIndexSize(offset, length, targets.length);
     requireReadable();
-    return positioned(
-        () -> {
-          long total = 0;
-          for (int i = offset; i < offset + length; i++) {
-            int count = read(targets[i]);
-            if (count < 0 && total == 0) {
-              return -1L;
-            }
-            total += Math.max(0, count);
-            if (targets[i].hasRemaining()) {
-              break;
-            }
-          }
-          return total;
-        });
+    return positioned(() -> {
+      long total = 0;
+      for (int i = offset; i < offset + length; i++) {
+        int count = read(targets[i]);
+        if (count < 0 && total == 0) {
+          return -1L;
+        }
+        total += Math.max(0, count);
+        if (targets[i].hasRemaining()) {
+          break;
+        }
+      }
+      return total;
+    });
   }
 
   @Override
@@ -120,15 +118,14 @@ final class VolumeChannel extends FileChannel {
   @Override
   public int write(ByteBuffer source) throws IOException {
     requireWritable();
-    return positioned(
-        () -> {
-          int start = source.position();
-          try {
-            return writeAt(position, source);
-          } finally {
-            position += source.position() - start;
-          }
-        });
+    return positioned(() -> {
+      int start = source.position();
+      try {
+        return writeAt(position, source);
+      } finally {
+        position += source.position() - start;
+      }
+    });
   }
 
   /** Joins small buffers, so that another appender cannot come between them. */
@@ -138,17 +135,16 @@ final class VolumeChannel extends FileChannel {
     requireWritable();
     List<ByteBuffer> parts = Arrays.asList(sources).subList(offset, offset + length);
     long total = parts.stream().mapToLong(ByteBuffer::remaining).sum();
-    return positioned(
-        () -> {
-          if (total <= Handle.MAX_TRANSFER_BYTES) {
-            writeJoined(parts, ByteBuffer.allocate((int) total));
-          } else {
-            for (ByteBuffer part : parts) {
-              write(part);
-            }
-          }
-          return total;
-        });
+    return positioned(() -> {
+      if (total <= Handle.MAX_TRANSFER_BYTES) {
+        writeJoined(parts, ByteBuffer.allocate((int) total));
+      } else {
+        for (ByteBuffer part : parts) {
+          write(part);
+        }
+      }
+      return total;
+    });
   }
 
   private void writeJoined(List<ByteBuffer> parts, ByteBuffer joined) throws IOException {
@@ -194,11 +190,10 @@ final class VolumeChannel extends FileChannel {
   public FileChannel position(long offset) throws IOException {
     requireOpen();
     requireNotNegative(offset);
-    return positioned(
-        () -> {
-          position = offset;
-          return this;
-        });
+    return positioned(() -> {
+      position = offset;
+      return this;
+    });
   }
 
   @Override
@@ -212,25 +207,23 @@ final class VolumeChannel extends FileChannel {
     requireOpen();
     requireNotNegative(size);
     requireWritable();
-    return positioned(
-        () -> {
-          handle.truncate(size);
-          position = Math.min(position, size);
-          if (mode.isSynchronous()) {
-            handle.sync();
-          }
-          return this;
-        });
+    return positioned(() -> {
+      handle.truncate(size);
+      position = Math.min(position, size);
+      if (mode.isSynchronous()) {
+        handle.sync();
+      }
+      return this;
+    });
   }
 
   @Override
   public void force(boolean withMetadata) throws IOException {
     requireOpen();
-    blocking(
-        () -> {
-          handle.sync();
-          return this;
-        });
+    blocking(() -> {
+      handle.sync();
+      return this;
+    });
   }
 
   @Override
@@ -330,15 +323,14 @@ final class VolumeChannel extends FileChannel {
   }
 
   private <T> T positioned(Step<T> step) throws IOException {
-    return blocking(
-        () -> {
-          lockPosition();
-          try {
-            return step.run();
-          } finally {
-            positionLock.unlock();
-          }
-        });
+    return blocking(() -> {
+      lockPosition();
+      try {
+        return step.run();
+      } finally {
+        positionLock.unlock();
+      }
+    });
   }
 
   private void lockPosition() throws InterruptedIOException {

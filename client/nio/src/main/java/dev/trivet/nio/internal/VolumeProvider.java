@@ -136,10 +136,9 @@ public final class VolumeProvider extends FileSystemProvider {
     VolumeUri root = VolumeUri.parse(uri).withPath("/");
     return fileSystems
         .getOrDefault(root, Optional.empty())
-        .orElseThrow(
-            () ->
-                new FileSystemNotFoundException(
-                    root.toUri() + " is not open; call FileSystems.newFileSystem first"));
+        .orElseThrow(() ->
+            new FileSystemNotFoundException(
+                root.toUri() + " is not open; call FileSystems.newFileSystem first"));
   }
 
   @Override

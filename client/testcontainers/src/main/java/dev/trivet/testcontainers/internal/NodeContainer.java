@@ -25,12 +25,11 @@ public final class NodeContainer extends GenericContainer<NodeContainer> {
     if (Startup.isLocal(image)) {
       withImagePullPolicy(unused -> false);
     }
-    withCreateContainerCmdModifier(
-        create -> {
-          if (create.getHostConfig() != null) {
-            create.getHostConfig().withMemory(MEMORY_BYTES);
-          }
-        });
+    withCreateContainerCmdModifier(create -> {
+      if (create.getHostConfig() != null) {
+        create.getHostConfig().withMemory(MEMORY_BYTES);
+      }
+    });
     waitingFor(new NoWait());
   }
 

@@ -118,12 +118,11 @@ final class Capacity {
 
   /** Swarm filters nothing on a server that has not described itself. */
   private static Stream<String> missing(SwarmNode server, String type, Stream<String> names) {
-    return names.filter(
-        name ->
-            !name.isEmpty()
-                && !server.plugins().isEmpty()
-                && !server.hasPlugin(type, name)
-                && !server.hasPlugin(type, name + ":latest"));
+    return names.filter(name ->
+        !name.isEmpty()
+            && !server.plugins().isEmpty()
+            && !server.hasPlugin(type, name)
+            && !server.hasPlugin(type, name + ":latest"));
   }
 
   private Optional<String> shortage(Service service, SwarmNode server, Predicate<Share> counts) {

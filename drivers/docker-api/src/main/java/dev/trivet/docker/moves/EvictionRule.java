@@ -129,9 +129,8 @@ public final class EvictionRule {
     }
     return Optional.of(
         targets.stream()
-            .map(
-                server ->
-                    server.hostname() + ": " + atBest.obstacle(service, task, server).orElseThrow())
+            .map(server ->
+                server.hostname() + ": " + atBest.obstacle(service, task, server).orElseThrow())
             .collect(Collectors.joining("; ", "no other server can run it (", ")")));
   }
 

@@ -31,10 +31,9 @@ public final class LocalData {
     List<MountSpec> declared = service.container().mounts();
     Stream<Entry> ofImage =
         footprint.getAnonymousTargetsList().stream()
-            .filter(
-                target ->
-                    declared.stream()
-                        .noneMatch(mount -> Path.of(mount.target()).equals(Path.of(target))))
+            .filter(target ->
+                declared.stream()
+                    .noneMatch(mount -> Path.of(mount.target()).equals(Path.of(target))))
             .map(target -> new Entry("", target, /* isReadOnly= */ false));
     return Stream.concat(
             declared.stream()
@@ -53,10 +52,9 @@ public final class LocalData {
     return of(service, footprint).stream()
         .filter(mount -> !marks.covers(service.name(), mount.source(), mount.target()))
         .findFirst()
-        .map(
-            mount ->
-                "another server may not have its files at %s; if they may differ, add that path to its label %s"
-                    .formatted(mount.target(), LocalMarks.LABEL));
+        .map(mount ->
+            "another server may not have its files at %s; if they may differ, add that path to its label %s"
+                .formatted(mount.target(), LocalMarks.LABEL));
   }
 
   private static boolean isLocal(MountSpec mount, Footprint footprint) {

@@ -39,21 +39,20 @@ public final class LocalImages {
 
   private static Map<String, LocalImage> list(DockerApi daemon, boolean doDigestsProveAPull) {
     Map<String, LocalImage> found = new TreeMap<>();
-    daemon.forEachImage(
-        image -> {
-          List<String> tags = image.tags().stream().sorted().toList();
-          boolean hasDigest = !image.digests().isEmpty();
-          // Each update of a pulled image leaves one without a tag.
-          if (!tags.isEmpty() || !hasDigest || !doDigestsProveAPull) {
-            found.put(
-                image.id(),
-                LocalImage.newBuilder()
-                    .addNames(image.id())
-                    .addAllNames(tags)
-                    .setIsPulled(hasDigest && doDigestsProveAPull)
-                    .build());
-          }
-        });
+    daemon.forEachImage(image -> {
+      List<String> tags = image.tags().stream().sorted().toList();
+      boolean hasDigest = !image.digests().isEmpty();
+      // Each update of a pulled image leaves one without a tag.
+      if (!tags.isEmpty() || !hasDigest || !doDigestsProveAPull) {
+        found.put(
+            image.id(),
+            LocalImage.newBuilder()
+                .addNames(image.id())
+                .addAllNames(tags)
+                .setIsPulled(hasDigest && doDigestsProveAPull)
+                .build());
+      }
+    });
     return found;
   }
 }

@@ -61,13 +61,12 @@ public record LocalMarks(boolean isWholeService, List<String> mounts) {
   /** Whether the mount is marked. A stack's file names a volume without the stack's prefix. */
   public boolean covers(String serviceName, String source, String target) {
     return mounts.stream()
-        .anyMatch(
-            mark ->
-                mark.equals(path(target))
-                    || mark.equals(path(source))
-                    || (source.endsWith("_" + mark)
-                        && serviceName.startsWith(
-                            source.substring(0, source.length() - mark.length()))));
+        .anyMatch(mark ->
+            mark.equals(path(target))
+                || mark.equals(path(source))
+                || (source.endsWith("_" + mark)
+                    && serviceName.startsWith(
+                        source.substring(0, source.length() - mark.length()))));
   }
 
   /** Without a final slash. */

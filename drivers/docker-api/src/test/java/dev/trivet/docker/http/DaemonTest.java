@@ -111,11 +111,10 @@ final class DaemonTest {
     new SwarmApi(daemon).updateNode("id", spec -> spec.put("Role", "worker"));
 
     await()
-        .untilAsserted(
-            () ->
-                assertThat(received.toString(UTF_8))
-                    .contains("POST /nodes/id/update?version=2 ")
-                    .endsWith("{\"Other\":9007199254740993,\"Role\":\"worker\"}"));
+        .untilAsserted(() ->
+            assertThat(received.toString(UTF_8))
+                .contains("POST /nodes/id/update?version=2 ")
+                .endsWith("{\"Other\":9007199254740993,\"Role\":\"worker\"}"));
   }
 
   @Test
@@ -142,18 +141,16 @@ final class DaemonTest {
             .bind(UnixDomainSocketAddress.of(socket));
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try (server;
-                  SocketChannel connection = server.accept()) {
-                Channels.newOutputStream(connection)
-                    .write(String.join("", responses).getBytes(UTF_8));
-                connection.shutdownOutput();
-                Channels.newInputStream(connection).transferTo(received);
-              } catch (IOException _) {
-                // The test is over, and has closed its end.
-              }
-            });
+        .start(() -> {
+          try (server;
+              SocketChannel connection = server.accept()) {
+            Channels.newOutputStream(connection).write(String.join("", responses).getBytes(UTF_8));
+            connection.shutdownOutput();
+            Channels.newInputStream(connection).transferTo(received);
+          } catch (IOException _) {
+            // The test is over, and has closed its end.
+          }
+        });
     Daemon daemon = new Daemon(new DaemonAddress.Unix(socket));
     resources.add(daemon);
     return daemon;

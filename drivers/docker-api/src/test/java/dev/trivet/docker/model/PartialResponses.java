@@ -12,7 +12,8 @@ public final class PartialResponses {
   private static final String SERVICE =
       """
       {ID: id, Version: {Index: 1}, CreatedAt: %1$s, UpdatedAt: %1$s,
-       Spec: {Name: name, Mode: {}, TaskTemplate: {ContainerSpec: {Image: image}}}}"""
+       Spec: {Name: name, Mode: {}, TaskTemplate: {ContainerSpec: {Image: image}}}}\
+      """
           .formatted(TIME);
   private static final String TASK =
       "{ID: id, CreatedAt: %s, DesiredState: running, Status: {State: running}, Spec: {}}"
@@ -20,17 +21,20 @@ public final class PartialResponses {
   private static final String NODE =
       """
       {ID: id, Version: {Index: 1}, Spec: {Role: worker, Availability: active},
-       Status: {State: ready}}""";
+       Status: {State: ready}}\
+      """;
   private static final String INFO =
       """
       {Name: host, ServerVersion: '28.0.0', OSType: linux, Architecture: x86_64,
        MemTotal: 2147483648, SystemTime: %s, DockerRootDir: '/var/lib/docker',
-       Swarm: {LocalNodeState: inactive, NodeID: '', ControlAvailable: false}}"""
+       Swarm: {LocalNodeState: inactive, NodeID: '', ControlAvailable: false}}\
+      """
           .formatted(TIME);
   private static final String CONTAINER =
       """
       {Id: id, Name: '/name', Image: image, Path: sh, Config: {Image: image}, %s,
-       State: {Status: created, Running: false, Restarting: false, ExitCode: 0, StartedAt: %s}}"""
+       State: {Status: created, Running: false, Restarting: false, ExitCode: 0, StartedAt: %s}}\
+      """
           .formatted(MOUNTS, TIME);
   private static final String VOLUME = "{Name: name, Driver: local, Mountpoint: ''}";
   private static final String IMAGE = "{Id: id}";
@@ -102,13 +106,12 @@ public final class PartialResponses {
     } else if (value.element().isJsonObject()) {
       required
           .fields()
-          .forEach(
-              (name, field) -> {
-                if (!value.has(name) && field.list().isEmpty()) {
-                  value.put(name, field.element().isJsonObject() ? Json.object() : field);
-                }
-                fillInPlace(value.at(name), field);
-              });
+          .forEach((name, field) -> {
+            if (!value.has(name) && field.list().isEmpty()) {
+              value.put(name, field.element().isJsonObject() ? Json.object() : field);
+            }
+            fillInPlace(value.at(name), field);
+          });
     }
   }
 }

@@ -358,7 +358,8 @@ final class EvictionRuleTest {
         {ID: n%1$d, Status: {Addr: '10.0.0.%1$d'},
          Description: {Hostname: n%1$d, Platform: {OS: linux, Architecture: x86_64},
            Resources: {NanoCPUs: 2000000000, MemoryBytes: 4294967296},
-           Engine: {Plugins: [{Type: Volume, Name: trivet}]}}}"""
+           Engine: {Plugins: [{Type: Volume, Name: trivet}]}}}\
+        """
             .formatted(number));
   }
 }

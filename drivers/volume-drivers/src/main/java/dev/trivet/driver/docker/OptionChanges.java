@@ -185,14 +185,13 @@ final class OptionChanges {
     return volume.getStackOptionsList().stream()
         .filter(options -> options.getStack().equals(stackOf(mount)))
         .findFirst()
-        .map(
-            options ->
-                options.getOptionsList().stream()
-                    .collect(
-                        Collectors.toMap(
-                            StackOptions.Option::getName,
-                            StackOptions.Option::getValue,
-                            (first, _) -> first)));
+        .map(options ->
+            options.getOptionsList().stream()
+                .collect(
+                    Collectors.toMap(
+                        StackOptions.Option::getName,
+                        StackOptions.Option::getValue,
+                        (first, _) -> first)));
   }
 
   private static StackOptions record(MountSpec mount) {

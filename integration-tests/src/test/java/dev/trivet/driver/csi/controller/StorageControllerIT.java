@@ -80,18 +80,16 @@ final class StorageControllerIT {
 
     try (WorkQueue queue = WorkQueue.start(api, provisioner)) {
       await()
-          .until(
-              () -> {
-                queue.reconcile();
-                return !events().isEmpty();
-              });
+          .until(() -> {
+            queue.reconcile();
+            return !events().isEmpty();
+          });
       patch(CLASSES + "/trivet", "{parameters:{suid:yes}}");
       await()
-          .until(
-              () -> {
-                queue.reconcile();
-                return get(path(claim)).finalizers().isEmpty();
-              });
+          .until(() -> {
+            queue.reconcile();
+            return get(path(claim)).finalizers().isEmpty();
+          });
     }
 
     assertThat(events())

@@ -91,7 +91,8 @@ final class SwarmServicesIT {
           volumes: ["data:/declared"]
           deploy: {replicas: 2, update_config: {order: start-first}}
         proxy: {<<: *app, deploy: {mode: global}}
-      volumes: {cache: {}, data: {driver: trivet}}""";
+      volumes: {cache: {}, data: {driver: trivet}}\
+      """;
 
   private static final String CURED =
       """
@@ -101,7 +102,8 @@ final class SwarmServicesIT {
           volumes: ["cache:/cache", "/srv/uploads:/uploads:ro", {type: tmpfs, target: /declared}]
           deploy: {labels: {dev.trivet.local: cache}}
         db: {<<: *app, volumes: ["data:/declared"], deploy: {replicas: 1}}
-      volumes: {cache: {}, data: {driver: trivet}}""";
+      volumes: {cache: {}, data: {driver: trivet}}\
+      """;
 
   @TempDir private Path directory;
 
@@ -145,15 +147,10 @@ final class SwarmServicesIT {
 
       shell(STACK.formatted(AT_RISK));
       await()
-          .untilAsserted(
-              () ->
-                  assertThat(causesOf("shop_web"))
-                      .containsExactly(
-                          "local_volume",
-                          "anonymous_volume",
-                          "bind_mount",
-                          "pinned",
-                          "few_managers"));
+          .untilAsserted(() ->
+              assertThat(causesOf("shop_web"))
+                  .containsExactly(
+                      "local_volume", "anonymous_volume", "bind_mount", "pinned", "few_managers"));
       assertThat(causesOf("shop_db"))
           .containsExactly("twin", "exclusive_volume", "start_first", "few_managers");
       assertThat(causesOf("shop_proxy")).isEmpty();

@@ -304,16 +304,15 @@ final class WaitQueue {
   private static void giveUp(Context later, Runnable step) {
     later
         .fork()
-        .run(
-            () -> {
-              try {
-                step.run();
-              } catch (RuntimeException e) {
-                LOG.debug(
-                    getMarker("Line.a-place-in-a-line-was-not-given-up-its-lease-will"),
-                    "A place in a line was not given up, its lease will",
-                    e);
-              }
-            });
+        .run(() -> {
+          try {
+            step.run();
+          } catch (RuntimeException e) {
+            LOG.debug(
+                getMarker("Line.a-place-in-a-line-was-not-given-up-its-lease-will"),
+                "A place in a line was not given up, its lease will",
+                e);
+          }
+        });
   }
 }

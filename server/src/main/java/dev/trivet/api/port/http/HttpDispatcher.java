@@ -69,12 +69,11 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       return;
     }
     try {
-      calls.execute(
-          () -> {
-            try (memory) {
-              exchange.whole(answer(call));
-            }
-          });
+      calls.execute(() -> {
+        try (memory) {
+          exchange.whole(answer(call));
+        }
+      });
     } catch (RejectedExecutionException e) {
       memory.close();
       LOG.debug(

@@ -137,12 +137,11 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
 
   @Override
   public void readOn() {
-    inLoop(
-        () -> {
-          isChunkWanted = true;
-          deliverChunk();
-          connection.updateReading();
-        });
+    inLoop(() -> {
+      isChunkWanted = true;
+      deliverChunk();
+      connection.updateReading();
+    });
   }
 
   private void deliverChunk() {
@@ -211,20 +210,19 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
 
   @Override
   public void whole(HttpReply reply) {
-    inLoop(
-        () -> {
-          if (isStarted) {
-            return;
-          }
-          if (isHead) {
-            send(reply, reply.headers());
-          } else if (unreadResponses.tryReserve(reply.body().size())) {
-            unreadBytes = reply.body().size();
-            send(reply, reply.headers());
-          } else {
-            send(UnreadResponses.REJECTION, reply.headers());
-          }
-        });
+    inLoop(() -> {
+      if (isStarted) {
+        return;
+      }
+      if (isHead) {
+        send(reply, reply.headers());
+      } else if (unreadResponses.tryReserve(reply.body().size())) {
+        unreadBytes = reply.body().size();
+        send(reply, reply.headers());
+      } else {
+        send(UnreadResponses.REJECTION, reply.headers());
+      }
+    });
   }
 
   private void send(HttpReply reply, Map<String, String> headers) {
@@ -246,19 +244,18 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
 
   @Override
   public void start(String contentType, Map<String, String> headers) {
-    inLoop(
-        () -> {
-          if (isStarted) {
-            return;
-          }
-          boolean hasLength =
-              isHead || headers.keySet().stream().anyMatch("content-length"::equalsIgnoreCase);
-          // HTTP/1.0 has no chunks, so closing the connection ends the response.
-          isKeepAlive &= hasLength || !isHttp10();
-          HttpResponse head = begin(200, contentType, headers);
-          HttpUtil.setTransferEncodingChunked(head, !hasLength && !isHttp10());
-          var _ = connection.writeWithoutTimeout(head);
-        });
+    inLoop(() -> {
+      if (isStarted) {
+        return;
+      }
+      boolean hasLength =
+          isHead || headers.keySet().stream().anyMatch("content-length"::equalsIgnoreCase);
+      // HTTP/1.0 has no chunks, so closing the connection ends the response.
+      isKeepAlive &= hasLength || !isHttp10();
+      HttpResponse head = begin(200, contentType, headers);
+      HttpUtil.setTransferEncodingChunked(head, !hasLength && !isHttp10());
+      var _ = connection.writeWithoutTimeout(head);
+    });
   }
 
   private HttpResponse begin(int status, String contentType, Map<String, String> headers) {
@@ -288,11 +285,10 @@ final class HttpExchange implements RequestHandler, HttpResponseStream {
 
   @Override
   public void end() {
-    inLoop(
-        () -> {
-          markOver();
-          connection.write(LastHttpContent.EMPTY_LAST_CONTENT, this::finish);
-        });
+    inLoop(() -> {
+      markOver();
+      connection.write(LastHttpContent.EMPTY_LAST_CONTENT, this::finish);
+    });
   }
 
   @Override

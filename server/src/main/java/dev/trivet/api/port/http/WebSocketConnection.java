@@ -156,15 +156,14 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
 
   @Override
   public void end() {
-    inLoop(
-        () -> {
-          if (!isOver) {
-            isOver = true;
-            here()
-                .writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
-                .addListener(ChannelFutureListener.CLOSE);
-          }
-        });
+    inLoop(() -> {
+      if (!isOver) {
+        isOver = true;
+        here()
+            .writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
+            .addListener(ChannelFutureListener.CLOSE);
+      }
+    });
   }
 
   @Override
@@ -174,13 +173,12 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
 
   @Override
   public void readOn() {
-    inLoop(
-        () -> {
-          if (!isOver) {
-            isReading = true;
-            var _ = here().read();
-          }
-        });
+    inLoop(() -> {
+      if (!isOver) {
+        isReading = true;
+        var _ = here().read();
+      }
+    });
   }
 
   private void inLoop(Runnable step) {

@@ -26,11 +26,10 @@ final class GatedSslHandler extends SslHandler {
   private static Executor counted(Executor steps, AtomicInteger unfinished) {
     return step -> {
       unfinished.incrementAndGet();
-      steps.execute(
-          () -> {
-            step.run();
-            unfinished.decrementAndGet();
-          });
+      steps.execute(() -> {
+        step.run();
+        unfinished.decrementAndGet();
+      });
     };
   }
 

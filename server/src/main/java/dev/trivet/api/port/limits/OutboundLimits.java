@@ -161,11 +161,10 @@ public final class OutboundLimits {
     private void disconnect() {
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                ChannelHandlerContext first = channel.pipeline().firstContext();
-                var _ = first == null ? channel.close() : first.close();
-              });
+          .execute(() -> {
+            ChannelHandlerContext first = channel.pipeline().firstContext();
+            var _ = first == null ? channel.close() : first.close();
+          });
     }
 
     private synchronized void onClosed() {

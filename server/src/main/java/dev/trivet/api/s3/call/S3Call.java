@@ -287,15 +287,14 @@ public final class S3Call {
     return backend
         .objects()
         .writer(requester)
-        .repeatingIfDenied(
-            () -> {
-              Requester renewed = authorizeAgain(requests);
-              if (attempts.incrementAndGet() == MAX_ATTEMPTS) {
-                throw S3Error.SLOW_DOWN.exception(
-                    "The bucket's policy or the object's tags keep changing. Try again");
-              }
-              return renewed;
-            });
+        .repeatingIfDenied(() -> {
+          Requester renewed = authorizeAgain(requests);
+          if (attempts.incrementAndGet() == MAX_ATTEMPTS) {
+            throw S3Error.SLOW_DOWN.exception(
+                "The bucket's policy or the object's tags keep changing. Try again");
+          }
+          return renewed;
+        });
   }
 
   private Requester authorizeAgain(List<AccessRequest> requests) {

@@ -133,14 +133,13 @@ public final class BodyReceiver {
     ByteBuffer buffer = ByteBuffer.wrap(bytes, 0, unstored);
     // Linux unlinks it right after opening, so a crash leaves nothing behind.
     try (FileChannel file =
-        spoolThreads.call(
-            () ->
-                FileChannel.open(
-                    spoolDirectory.resolve("upload-" + UUID.randomUUID()),
-                    StandardOpenOption.CREATE_NEW,
-                    StandardOpenOption.READ,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.DELETE_ON_CLOSE))) {
+        spoolThreads.call(() ->
+            FileChannel.open(
+                spoolDirectory.resolve("upload-" + UUID.randomUUID()),
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE))) {
       long spooled = 0;
       do {
         spooled += buffer.remaining();

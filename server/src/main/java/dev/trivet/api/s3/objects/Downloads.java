@@ -167,16 +167,15 @@ public final class Downloads {
       return;
     }
     try (Permit _ = call.backend().transfers().acquire(Transfers.Kind.LARGE_DOWNLOAD)) {
-      content.read(
-          bytes -> {
-            // Not earlier, so that data which cannot be read at all gets an error response.
-            if (!exchange.isResponseStarted()) {
-              exchange.begin(status, content.length());
-            }
-            for (int at = 0; at < bytes.size(); at += PIECE_BYTES) {
-              exchange.write(bytes.substring(at, Math.min(bytes.size(), at + PIECE_BYTES)));
-            }
-          });
+      content.read(bytes -> {
+        // Not earlier, so that data which cannot be read at all gets an error response.
+        if (!exchange.isResponseStarted()) {
+          exchange.begin(status, content.length());
+        }
+        for (int at = 0; at < bytes.size(); at += PIECE_BYTES) {
+          exchange.write(bytes.substring(at, Math.min(bytes.size(), at + PIECE_BYTES)));
+        }
+      });
       exchange.awaitSent();
     }
   }

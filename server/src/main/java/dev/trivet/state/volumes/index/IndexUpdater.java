@@ -61,12 +61,11 @@ public final class IndexUpdater {
     }
     byte[] backfill = IndexBackfill.position(rows);
     IndexWriter writer = new IndexWriter(rows);
-    changes.forEach(
-        (position, change) -> {
-          if (IndexBackfill.hasPassed(backfill, position)) {
-            writer.change(change.before, change.now);
-          }
-        });
+    changes.forEach((position, change) -> {
+      if (IndexBackfill.hasPassed(backfill, position)) {
+        writer.change(change.before, change.now);
+      }
+    });
     changes.clear();
     writer.finish();
   }

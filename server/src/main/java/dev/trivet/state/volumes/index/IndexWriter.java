@@ -46,14 +46,13 @@ final class IndexWriter {
   }
 
   private void finish(long volume, VolumeDelta change) {
-    change.extents.forEach(
-        (id, delta) -> {
-          ExtentUsage before = ExtentUsage.of(rows, volume, id);
-          ExtentUsage now = before.plus(delta.slices, delta.liveBytes, delta.savedBytes);
-          now.store(rows);
-          replace(before.candidateKey(), now.candidateKey());
-          change.totals = change.totals.plus(-1, before.totals()).plus(1, now.totals());
-        });
+    change.extents.forEach((id, delta) -> {
+      ExtentUsage before = ExtentUsage.of(rows, volume, id);
+      ExtentUsage now = before.plus(delta.slices, delta.liveBytes, delta.savedBytes);
+      now.store(rows);
+      replace(before.candidateKey(), now.candidateKey());
+      change.totals = change.totals.plus(-1, before.totals()).plus(1, now.totals());
+    });
     if (!change.totals.equals(SpaceTotals.ZERO)) {
       SpaceTotals.of(rows, volume).plus(1, change.totals).store(rows, volume);
     }

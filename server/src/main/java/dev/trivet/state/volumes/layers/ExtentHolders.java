@@ -82,13 +82,12 @@ final class ExtentHolders {
    * than were added: another volume, such as a clone, keeps it on disk.
    */
   void forEachInSnapshots(Rows rows, Visitor visitor) {
-    references.forEach(
-        (extent, seen) -> {
-          ExtentRecord record = ObjectQueries.extent(rows, extent);
-          if (record != null && record.getReferences() == seen) {
-            visit(extent, visitor);
-          }
-        });
+    references.forEach((extent, seen) -> {
+      ExtentRecord record = ObjectQueries.extent(rows, extent);
+      if (record != null && record.getReferences() == seen) {
+        visit(extent, visitor);
+      }
+    });
   }
 
   private void visit(ExtentId extent, Visitor visitor) {

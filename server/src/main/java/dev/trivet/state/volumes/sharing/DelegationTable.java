@@ -159,12 +159,11 @@ public final class DelegationTable {
     for (long block : changedBlocks) {
       DelegationBlock.Builder row = DelegationBlock.newBuilder();
       block(block)
-          .forEach(
-              (sessionId, share) ->
-                  row.addSharesBuilder()
-                      .setSessionId(sessionId)
-                      .setOwned(ByteString.copyFrom(share.owned().toByteArray()))
-                      .setOffered(ByteString.copyFrom(share.offered().toByteArray())));
+          .forEach((sessionId, share) ->
+              row.addSharesBuilder()
+                  .setSessionId(sessionId)
+                  .setOwned(ByteString.copyFrom(share.owned().toByteArray()))
+                  .setOffered(ByteString.copyFrom(share.offered().toByteArray())));
       write(context, key(BLOCK, block), row.build().toByteArray());
     }
     for (long sessionId : changedIndexes) {

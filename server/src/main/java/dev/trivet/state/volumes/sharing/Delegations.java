@@ -47,10 +47,9 @@ public final class Delegations {
   public static boolean mayOwn(VolumeMountsOrBuilder mounts, long sessionId) {
     return mounts.getIsDelegated()
         && mounts.getMountsOrBuilderList().stream()
-            .allMatch(
-                mount ->
-                    mount.getCanDelegate()
-                        && !(mount.getSessionId() == sessionId && mount.getIsReadOnly()));
+            .allMatch(mount ->
+                mount.getCanDelegate()
+                    && !(mount.getSessionId() == sessionId && mount.getIsReadOnly()));
   }
 
   /** If false, the volume has no rows of delegations. */

@@ -76,11 +76,10 @@ final class LockQueue {
    * @param competes whether a waiter could have its lock now, and that would keep the mount out
    */
   @Nullable LockWaiter before(long sessionId, long inode, Predicate<LockWaiter> competes) {
-    removeIf(
-        waiter ->
-            waiter.getTurnEndMillis() != 0
-                && waiter.getTurnEndMillis() <= nowMillis
-                && waiter.getSessionId() != sessionId);
+    removeIf(waiter ->
+        waiter.getTurnEndMillis() != 0
+            && waiter.getTurnEndMillis() <= nowMillis
+            && waiter.getSessionId() != sessionId);
     LockWaiter first =
         row.getLockWaitersList().stream()
             .takeWhile(waiter -> !is(waiter, sessionId, inode))

@@ -84,16 +84,15 @@ final class WaitQueueTest {
   void aPlaceThatWasGivenUpGoesThoughTheFirstDeletionIsLostWithTheLeader() {
     long lease = grant();
 
-    assertThatThrownBy(
-            () ->
-                waitQueue.enter(
-                    NAME,
-                    lease,
-                    ByteString.EMPTY,
-                    place -> {
-                      log.losses.set(1);
-                      return giveUp(place);
-                    }))
+    assertThatThrownBy(() ->
+            waitQueue.enter(
+                NAME,
+                lease,
+                ByteString.EMPTY,
+                place -> {
+                  log.losses.set(1);
+                  return giveUp(place);
+                }))
         .hasMessage(GONE);
 
     await().atMost(ApiCluster.PATIENCE).until(() -> places() == 0);

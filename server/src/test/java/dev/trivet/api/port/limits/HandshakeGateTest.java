@@ -32,11 +32,10 @@ final class HandshakeGateTest {
     CompletableFuture<Void> entered = new CompletableFuture<>();
     CompletableFuture<Void> released = new CompletableFuture<>();
     Executor begun = gate.executorOf(new EmbeddedChannel());
-    begun.execute(
-        () -> {
-          entered.complete(null);
-          released.join();
-        });
+    begun.execute(() -> {
+      entered.complete(null);
+      released.join();
+    });
     entered.join();
     EmbeddedChannel abandoned = new EmbeddedChannel();
     gate.executorOf(abandoned).execute(() -> computed.add("abandoned"));

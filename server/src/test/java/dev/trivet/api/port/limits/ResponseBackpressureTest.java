@@ -125,10 +125,9 @@ final class ResponseBackpressureTest {
     await()
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(
-            () ->
-                KVGrpc.newBlockingStub(lazy).range(RangeRequest.getDefaultInstance()).getKvsCount()
-                    == 1);
+        .until(() ->
+            KVGrpc.newBlockingStub(lazy).range(RangeRequest.getDefaultInstance()).getKvsCount()
+                == 1);
   }
 
   @Test
@@ -164,12 +163,9 @@ final class ResponseBackpressureTest {
     await()
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(
-            () ->
-                KVGrpc.newBlockingStub(channel())
-                        .range(RangeRequest.getDefaultInstance())
-                        .getKvsCount()
-                    == 1);
+        .until(() ->
+            KVGrpc.newBlockingStub(channel()).range(RangeRequest.getDefaultInstance()).getKvsCount()
+                == 1);
   }
 
   @Test

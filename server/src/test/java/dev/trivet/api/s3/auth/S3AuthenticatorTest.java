@@ -204,9 +204,8 @@ final class S3AuthenticatorTest {
             body.replace("crc32", "sha1"), "MalformedTrailerError",
             "0".repeat(1 << 20), "InvalidRequest");
 
-    codes.forEach(
-        (changed, code) ->
-            assertRejected(code, new Sent(sent.head(), changed.getBytes(ISO_8859_1))::receive));
+    codes.forEach((changed, code) ->
+        assertRejected(code, new Sent(sent.head(), changed.getBytes(ISO_8859_1))::receive));
   }
 
   @Test

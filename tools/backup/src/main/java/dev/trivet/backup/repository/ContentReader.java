@@ -101,9 +101,8 @@ public final class ContentReader implements AutoCloseable {
     if (hasCopies || recipes.isEmpty()) {
       ways.add(() -> readCopy(file, frames));
     }
-    recipes.forEach(
-        recipe ->
-            ways.add(() -> repository.verified(file, Fragments.join(file, recipe, this::readAll))));
+    recipes.forEach(recipe ->
+        ways.add(() -> repository.verified(file, Fragments.join(file, recipe, this::readAll))));
     for (Supplier<byte[]> way : ways.subList(0, ways.size() - 1)) {
       try {
         return way.get();
@@ -270,11 +269,10 @@ public final class ContentReader implements AutoCloseable {
             || end - start == maxRun
             || ofPack.get(end).copy().offset() - ofPack.get(end - 1).copy().end() > MAX_GAP_BYTES) {
           List<Located<T>> run = ofPack.subList(start, end);
-          tasks.add(
-              () -> {
-                Frames frames = prefetch(run.getFirst().copy(), run.getLast().copy().end());
-                run.forEach(each -> action.accept(each.item(), frames));
-              });
+          tasks.add(() -> {
+            Frames frames = prefetch(run.getFirst().copy(), run.getLast().copy().end());
+            run.forEach(each -> action.accept(each.item(), frames));
+          });
           start = end;
         }
       }

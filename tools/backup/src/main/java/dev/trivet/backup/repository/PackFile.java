@@ -56,12 +56,11 @@ final class PackFile {
       throw new IllegalArgumentException(frames.size() + " extents do not fit into a pack");
     }
     PackContents.Builder contents = PackContents.newBuilder();
-    frames.forEach(
-        frame ->
-            contents
-                .addEntriesBuilder()
-                .setExtentId(frame.extentId())
-                .setFrameBytes(frame.bytes().size()));
+    frames.forEach(frame ->
+        contents
+            .addEntriesBuilder()
+            .setExtentId(frame.extentId())
+            .setFrameBytes(frame.bytes().size()));
     byte[] table = repository.envelope().seal(name(id), contents.build().toByteArray());
     int firstOffset = Integer.BYTES + table.length;
     ByteBuffer file =

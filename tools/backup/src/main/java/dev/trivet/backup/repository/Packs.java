@@ -230,11 +230,10 @@ final class Packs implements AutoCloseable {
     if (smallIndexes.size() >= MAX_SMALL_INDEXES) {
       smallIndexes.forEach(index -> staleIndexes.add(index.key()));
     }
-    writeIndex(
-        id -> {
-          ByteString index = indexOfPack.get(id);
-          return index == null || staleIndexes.contains(index);
-        });
+    writeIndex(id -> {
+      ByteString index = indexOfPack.get(id);
+      return index == null || staleIndexes.contains(index);
+    });
     Workers.forEach(
         staleIndexes, index -> repository.storage().delete(StoredFile.name(INDEX, index.key())));
   }

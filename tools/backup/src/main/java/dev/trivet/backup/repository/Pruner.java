@@ -103,13 +103,11 @@ public final class Pruner {
         return keepFiles(report, unwanted, lock);
       }
       addUnusedMirrors(catalog, used, unused);
-      catalog.forEachUnpacked(
-          (name, copy) -> {
-            if (!used.contains(name, copy)) {
-              unused.put(
-                  ByteString.copyFromUtf8(copy.fileName(name)), DiskMap.bytes(copy.length()));
-            }
-          });
+      catalog.forEachUnpacked((name, copy) -> {
+        if (!used.contains(name, copy)) {
+          unused.put(ByteString.copyFromUtf8(copy.fileName(name)), DiskMap.bytes(copy.length()));
+        }
+      });
       PruneReport ofFiles = totalOf(unused);
       PruneReport ofPacks = packs.plan(lastBackupMillis.get());
       if (lock != null) {

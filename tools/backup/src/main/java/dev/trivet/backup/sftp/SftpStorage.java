@@ -55,11 +55,10 @@ public final class SftpStorage implements Storage {
   /** Does not connect yet. Throws INVALID_ARGUMENT if the private key cannot be read. */
   public SftpStorage(SftpLocation location, SshCredentials credentials, Consumer<String> warnings) {
     this.writer =
-        new SftpWriter(
-            () ->
-                warnings.accept(
-                    "warning: %s lacks or denies fsync@openssh.com, so a power loss there can damage the newest backup"
-                        .formatted(location.host())));
+        new SftpWriter(() ->
+            warnings.accept(
+                "warning: %s lacks or denies fsync@openssh.com, so a power loss there can damage the newest backup"
+                    .formatted(location.host())));
     this.location = location;
     this.connection = new SftpConnection(location, credentials, new Retries(LIMITS, warnings));
   }

@@ -84,10 +84,9 @@ record SshIdentity(List<KeyPair> keys, String password) {
 
   boolean hasExpiredCertificate() {
     return keys.stream()
-        .anyMatch(
-            key ->
-                key.getPublic() instanceof OpenSshCertificate certificate
-                    && !OpenSshCertificate.isValidNow(certificate));
+        .anyMatch(key ->
+            key.getPublic() instanceof OpenSshCertificate certificate
+                && !OpenSshCertificate.isValidNow(certificate));
   }
 
   @Override

@@ -76,12 +76,11 @@ final class SshLogin implements AutoCloseable {
   private void verifyHostBy(KnownHostKeys known) {
     // As in ssh, the key of an invalid certificate is then checked like any other.
     CoreModuleProperties.ABORT_ON_INVALID_CERTIFICATE.set(client, false);
-    client.setServerKeyVerifier(
-        (_, _, key) -> {
-          String problem = known.problemWith(key);
-          hostKeyProblem = problem;
-          return problem.isEmpty();
-        });
+    client.setServerKeyVerifier((_, _, key) -> {
+      String problem = known.problemWith(key);
+      hostKeyProblem = problem;
+      return problem.isEmpty();
+    });
     client.setSignatureFactories(
         client.getSignatureFactories().stream()
             .sorted(Comparator.comparingInt(signature -> known.rankOf(signature.getName())))

@@ -51,13 +51,12 @@ public final class S3Response implements AutoCloseable {
   /** The user's metadata, by lower-case name. */
   public Map<String, String> metadata() {
     Map<String, String> metadata = new TreeMap<>();
-    head.forEachHeader(
-        (name, values) -> {
-          String lower = name.toLowerCase(Locale.ROOT);
-          if (lower.startsWith(METADATA) && !values.isEmpty()) {
-            metadata.put(lower.substring(METADATA.length()), decoded(String.join(",", values)));
-          }
-        });
+    head.forEachHeader((name, values) -> {
+      String lower = name.toLowerCase(Locale.ROOT);
+      if (lower.startsWith(METADATA) && !values.isEmpty()) {
+        metadata.put(lower.substring(METADATA.length()), decoded(String.join(",", values)));
+      }
+    });
     return metadata;
   }
 

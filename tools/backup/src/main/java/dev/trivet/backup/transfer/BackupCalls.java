@@ -94,11 +94,10 @@ public final class BackupCalls {
 
   public int countUnusableAccessKeys() {
     ListAccessKeysResponse listed =
-        retrying(
-            () ->
-                AccessKeysGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(CALL_LIMIT)
-                    .list(ListAccessKeysRequest.getDefaultInstance()));
+        retrying(() ->
+            AccessKeysGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(CALL_LIMIT)
+                .list(ListAccessKeysRequest.getDefaultInstance()));
     return (int)
         listed.getKeysList().stream()
             .filter(key -> key.getStatus() == AccessKey.Status.WRONG_SECRET)
@@ -129,15 +128,14 @@ public final class BackupCalls {
   public byte[] readExtent(ByteString id, long offset, int length) {
     ReadExtentRequest request =
         ReadExtentRequest.newBuilder().setId(id).setOffset(offset).setLength(length).build();
-    return retrying(
-        () -> {
-          ByteBuffer bytes = ByteBuffer.allocate(length);
-          stream(BackupsGrpc.getReadExtentMethod(), request, part -> part.getData().copyTo(bytes));
-          if (bytes.hasRemaining()) {
-            throw ErrorCode.INTERNAL.exception("a node sent too few bytes of an extent");
-          }
-          return bytes.array();
-        });
+    return retrying(() -> {
+      ByteBuffer bytes = ByteBuffer.allocate(length);
+      stream(BackupsGrpc.getReadExtentMethod(), request, part -> part.getData().copyTo(bytes));
+      if (bytes.hasRemaining()) {
+        throw ErrorCode.INTERNAL.exception("a node sent too few bytes of an extent");
+      }
+      return bytes.array();
+    });
   }
 
   /** One attempt to read a range, which reports only the length of each part that arrives. */

@@ -51,10 +51,9 @@ public final class ScheduleReport {
   public void verified(Storage storage, String error) {
     List<BackupRecord> history = calls.history();
     if (history.stream()
-        .noneMatch(
-            each ->
-                each.getLocation().equals(storage.location())
-                    && each.getEndpoint().equals(storage.server()))) {
+        .noneMatch(each ->
+            each.getLocation().equals(storage.location())
+                && each.getEndpoint().equals(storage.server()))) {
       return;
     }
     BackupVerification last = status.getBackup().getVerification();

@@ -97,24 +97,21 @@ public final class CostMeter {
     /** A row with the costs since an earlier reading. */
     AppBenchRow.Builder since(Reading start, long operations) {
       AppBenchRow.Builder row = AppBenchRow.newBuilder();
-      counters.forEach(
-          (kind, parts) -> {
-            AppBenchRow.Cost.Builder cost = AppBenchRow.Cost.newBuilder().setName(kind.label);
-            parts.forEach(
-                (part, value) -> {
-                  // A sum falls when a compiler's thread ends.
-                  double each =
-                      Math.max(0, value - start.parts(kind).getOrDefault(part, 0.0)) / operations;
-                  cost.setPerOp(cost.getPerOp() + each);
-                  if (each > 0 && !part.isEmpty()) {
-                    cost.putParts(part, each);
-                  }
-                });
-            if (kind == Kind.SERVER_CPU || kind == Kind.MOUNT_CPU) {
-              row.setServerCpuUsPerOp(row.getServerCpuUsPerOp() + cost.getPerOp() * 1000);
-            }
-            row.addCosts(cost);
-          });
+      counters.forEach((kind, parts) -> {
+        AppBenchRow.Cost.Builder cost = AppBenchRow.Cost.newBuilder().setName(kind.label);
+        parts.forEach((part, value) -> {
+          // A sum falls when a compiler's thread ends.
+          double each = Math.max(0, value - start.parts(kind).getOrDefault(part, 0.0)) / operations;
+          cost.setPerOp(cost.getPerOp() + each);
+          if (each > 0 && !part.isEmpty()) {
+            cost.putParts(part, each);
+          }
+        });
+        if (kind == Kind.SERVER_CPU || kind == Kind.MOUNT_CPU) {
+          row.setServerCpuUsPerOp(row.getServerCpuUsPerOp() + cost.getPerOp() * 1000);
+        }
+        row.addCosts(cost);
+      });
       return row;
     }
   }

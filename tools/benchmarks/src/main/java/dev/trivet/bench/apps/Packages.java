@@ -19,12 +19,11 @@ final class Packages {
     Set<String> missing = new TreeSet<>();
     for (Program program : programs) {
       filesOf(program)
-          .forEach(
-              (name, file) -> {
-                if (!Files.exists(Path.of(file))) {
-                  missing.add(name);
-                }
-              });
+          .forEach((name, file) -> {
+            if (!Files.exists(Path.of(file))) {
+              missing.add(name);
+            }
+          });
     }
     if (!missing.isEmpty()) {
       throw new Programs.MissingException(

@@ -133,11 +133,10 @@ final class WordPress implements Application {
     for (int i = 0; i < AppLoad.REPLICAS; i++) {
       Browser reader = new Browser(replicas, i);
       Browser author = administrator.copy(i);
-      requests.add(
-          () -> {
-            read(reader, FIRST_POST);
-            return author.get("/wp-admin/media-new.php").require("</html>");
-          });
+      requests.add(() -> {
+        read(reader, FIRST_POST);
+        return author.get("/wp-admin/media-new.php").require("</html>");
+      });
     }
     FileTrees.runAll(requests);
   }

@@ -80,15 +80,13 @@ public final class ChurnBench {
     CompletableFuture<Long> revision = new CompletableFuture<>();
     DeleteRangeRequest request =
         DeleteRangeRequest.newBuilder().setKey(Pods.PREFIX).setRangeEnd(Pods.END).build();
-    wire.execute(
-        () ->
-            ChurnResponse.call(
-                connections.next(),
-                KVGrpc.getDeleteRangeMethod(),
-                request,
-                answer -> revision.complete(answer.getHeader().getRevision()),
-                failure ->
-                    revision.completeExceptionally(ErrorCode.UNREACHABLE.exception(failure))));
+    wire.execute(() ->
+        ChurnResponse.call(
+            connections.next(),
+            KVGrpc.getDeleteRangeMethod(),
+            request,
+            answer -> revision.complete(answer.getHeader().getRevision()),
+            failure -> revision.completeExceptionally(ErrorCode.UNREACHABLE.exception(failure))));
     try {
       return revision.get(PREPARE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
@@ -98,14 +96,13 @@ public final class ChurnBench {
 
   private void watch(long empty) throws InterruptedException {
     CountDownLatch created = new CountDownLatch(load.watchers());
-    wire.execute(
-        () -> {
-          for (int number = 0; number < load.watchers(); number++) {
-            WatchCheck check = new WatchCheck(empty, tally::violated);
-            watchers.add(new Watcher(connections, tally, check, created));
-          }
-          watchers.forEach(Watcher::open);
-        });
+    wire.execute(() -> {
+      for (int number = 0; number < load.watchers(); number++) {
+        WatchCheck check = new WatchCheck(empty, tally::violated);
+        watchers.add(new Watcher(connections, tally, check, created));
+      }
+      watchers.forEach(Watcher::open);
+    });
     await(created, PREPARE_SECONDS, "the watches were not made");
   }
 

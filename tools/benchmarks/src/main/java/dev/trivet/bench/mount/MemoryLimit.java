@@ -27,12 +27,9 @@ final class MemoryLimit implements AutoCloseable {
     Optional<Path> version1 =
         Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
             .filter(line -> line.contains(CONTROLLER))
-            .map(
-                line ->
-                    Path.of(
-                        ROOT,
-                        "memory",
-                        line.substring(line.indexOf(CONTROLLER) + CONTROLLER.length())))
+            .map(line ->
+                Path.of(
+                    ROOT, "memory", line.substring(line.indexOf(CONTROLLER) + CONTROLLER.length())))
             .findFirst();
     // In version 2, a cgroup that has processes cannot limit the memory of its children.
     Path parent = version1.orElse(Path.of(ROOT));

@@ -198,11 +198,10 @@ public final class WireConnection extends ByteToMessageDecoder {
     if (!isReading && !isFlushPlanned) {
       isFlushPlanned = true;
       to.executor()
-          .execute(
-              () -> {
-                isFlushPlanned = false;
-                to.flush();
-              });
+          .execute(() -> {
+            isFlushPlanned = false;
+            to.flush();
+          });
     }
   }
 

@@ -65,20 +65,20 @@ final class CostMeterTest {
 
   private static String node(int index, int calls) {
     return """
-        # TYPE trivet_log_committed_index gauge
-        trivet_log_committed_index %d
-        grpc_server_started_total{grpc_service="Files",grpc_method="Mutate"} %d
-        grpc_server_handled_total{grpc_service="Files",grpc_method="Mutate"} %<d
-        """
+    # TYPE trivet_log_committed_index gauge
+    trivet_log_committed_index %d
+    grpc_server_started_total{grpc_service="Files",grpc_method="Mutate"} %d
+    grpc_server_handled_total{grpc_service="Files",grpc_method="Mutate"} %<d
+    """
         .formatted(index, calls);
   }
 
   private static String mount(int requests) {
     return """
-        trivet_mount_request_duration_seconds_bucket{volume="v",operation="other",le="+Inf"} %d
-        trivet_mount_request_duration_seconds_count{volume="v",operation="other"} %<d
-        trivet_mount_request_duration_seconds_count{volume="v",operation="read"} 7
-        """
+    trivet_mount_request_duration_seconds_bucket{volume="v",operation="other",le="+Inf"} %d
+    trivet_mount_request_duration_seconds_count{volume="v",operation="other"} %<d
+    trivet_mount_request_duration_seconds_count{volume="v",operation="read"} 7
+    """
         .formatted(requests);
   }
 }

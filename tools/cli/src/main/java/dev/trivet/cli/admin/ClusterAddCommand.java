@@ -128,12 +128,11 @@ final class ClusterAddCommand extends ClientAction {
 
   private MembersResponse admit(CompletableFuture<MembersResponse> admission) {
     CompletableFuture.delayedExecutor(QUIET_SECONDS, TimeUnit.SECONDS)
-        .execute(
-            () -> {
-              if (!admission.isDone()) {
-                output.hint(name + " is receiving the data");
-              }
-            });
+        .execute(() -> {
+          if (!admission.isDone()) {
+            output.hint(name + " is receiving the data");
+          }
+        });
     return Blocking.on(admission);
   }
 

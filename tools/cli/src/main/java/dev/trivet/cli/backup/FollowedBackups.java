@@ -33,11 +33,10 @@ public record FollowedBackups(BackupSummary newest, String problem) {
         own.reversed().stream()
             .filter(each -> each.getLostExtents() == 0)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    ErrorCode.BACKUP_NOT_FOUND.exception(
-                        "the repository has no complete backup"
-                            + (source.isEmpty() ? "" : " of cluster " + source)));
+            .orElseThrow(() ->
+                ErrorCode.BACKUP_NOT_FOUND.exception(
+                    "the repository has no complete backup"
+                        + (source.isEmpty() ? "" : " of cluster " + source)));
     if (!newest.equals(own.getLast())) {
       return new FollowedBackups(
           newest, "the newer backup " + own.getLast().getId() + " is incomplete");

@@ -13,19 +13,15 @@ final class PruneFindings {
   static void print(PruneReport report, Output output) {
     report
         .getDamagedIdsList()
-        .forEach(
-            id ->
-                output.hint(
-                    "warning: backup " + id + " is damaged: a file is missing or cut short"));
+        .forEach(id ->
+            output.hint("warning: backup " + id + " is damaged: a file is missing or cut short"));
     report
         .getIncompleteIdsList()
         .forEach(id -> output.hint("warning: backup " + id + " is incomplete"));
     report
         .getSparedIdsList()
-        .forEach(
-            id ->
-                output.hint(
-                    "backup " + id + " stays, because another one is damaged or incomplete"));
+        .forEach(id ->
+            output.hint("backup " + id + " stays, because another one is damaged or incomplete"));
   }
 
   /**

@@ -129,15 +129,14 @@ public final class ServiceBackups implements Backups {
             String.join(" and ", volumes),
             each -> volumesOf(each).keySet().containsAll(volumes));
     volumesOf(backup)
-        .forEach(
-            (name, section) -> {
-              if (volumes.contains(name) && section.getLostTotal() > 0) {
-                throw new CommandFailure(
-                    ErrorCode.DATA_LOST.exception(
-                        "backup %s lacks some data of %s".formatted(backup.getId(), name)),
-                    "name a complete one from 'trivet backup ls', or restore single files with --path");
-              }
-            });
+        .forEach((name, section) -> {
+          if (volumes.contains(name) && section.getLostTotal() > 0) {
+            throw new CommandFailure(
+                ErrorCode.DATA_LOST.exception(
+                    "backup %s lacks some data of %s".formatted(backup.getId(), name)),
+                "name a complete one from 'trivet backup ls', or restore single files with --path");
+          }
+        });
     finder.warnOfNamesakes(id, backup, volumes);
     finder.warnOfEmptied(
         backup, each -> each.getKind() == Section.Kind.VOLUME && volumes.contains(each.getName()));

@@ -71,10 +71,9 @@ public final class ElectCommand extends ClientCall {
       print(
           election
               .leader()
-              .orElseThrow(
-                  () ->
-                      ErrorCode.KEY_NOT_FOUND.exception(
-                          "there is no leader in election '" + name + "'")));
+              .orElseThrow(() ->
+                  ErrorCode.KEY_NOT_FOUND.exception(
+                      "there is no leader in election '" + name + "'")));
       return 0;
     }
     return isListening ? listen(election) : lead(election);

@@ -59,10 +59,8 @@ final class BlobDuCommand extends ClientAction {
     if (output.isJson()) {
       finished.forEach(output::message);
     } else if (!output.isValue()) {
-      finished.forEach(
-          line ->
-              table.row(
-                  ByteSize.format(line.getSizeBytes()), line.getObjectCount(), line.getName()));
+      finished.forEach(line ->
+          table.row(ByteSize.format(line.getSizeBytes()), line.getObjectCount(), line.getName()));
       table.flush(output);
     }
   }

@@ -313,19 +313,18 @@ final class TreeTransfer {
   }
 
   private void submit(Workers workers, String name, Step step) {
-    workers.submit(
-        () -> {
-          try {
-            step.run(name);
-          } catch (IOException e) {
-            fail(name, e);
-          } catch (TrivetException e) {
-            if (!OF_ONE_OBJECT.contains(e.code())) {
-              throw e;
-            }
-            fail(name, e);
-          }
-        });
+    workers.submit(() -> {
+      try {
+        step.run(name);
+      } catch (IOException e) {
+        fail(name, e);
+      } catch (TrivetException e) {
+        if (!OF_ONE_OBJECT.contains(e.code())) {
+          throw e;
+        }
+        fail(name, e);
+      }
+    });
   }
 
   private void fail(String name, Exception failure) {
@@ -341,11 +340,8 @@ final class TreeTransfer {
   }
 
   private void copied(String action, String name, long bytes) {
-    count(
-        counts ->
-            counts
-                .setCopied(counts.getCopied() + 1)
-                .setCopiedBytes(counts.getCopiedBytes() + bytes));
+    count(counts ->
+        counts.setCopied(counts.getCopied() + 1).setCopiedBytes(counts.getCopiedBytes() + bytes));
     print(action, name);
   }
 

@@ -124,12 +124,11 @@ public final class Connection {
   public String newToken() {
     TrivetClient.Builder client = encrypted(endpoints);
     AtomicReference<String> token = new AtomicReference<>("");
-    login.whenGiven(
-        (name, password) -> {
-          try (TrivetClient asking = client.connect()) {
-            token.set(token(asking, name, password));
-          }
-        });
+    login.whenGiven((name, password) -> {
+      try (TrivetClient asking = client.connect()) {
+        token.set(token(asking, name, password));
+      }
+    });
     return token.get();
   }
 

@@ -76,11 +76,10 @@ public final class Settings implements IDefaultValueProvider {
     settings.requireKnown();
     commandLine.setDefaultValueProvider(settings);
     CommandLine.IExecutionStrategy strategy = commandLine.getExecutionStrategy();
-    commandLine.setExecutionStrategy(
-        parsed -> {
-          raiseFlags(parsed);
-          return strategy.execute(parsed);
-        });
+    commandLine.setExecutionStrategy(parsed -> {
+      raiseFlags(parsed);
+      return strategy.execute(parsed);
+    });
     return settings;
   }
 

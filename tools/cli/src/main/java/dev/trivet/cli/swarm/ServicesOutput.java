@@ -80,12 +80,11 @@ final class ServicesOutput {
 
   static List<Json> evictions(ServicesCheck check) {
     return evicted(check).stream()
-        .map(
-            server ->
-                Json.object()
-                    .put("server", server.getHostname())
-                    .put("time", Instant.ofEpochMilli(server.getEvictedMillis()))
-                    .put("paused", server.getIsEvicted()))
+        .map(server ->
+            Json.object()
+                .put("server", server.getHostname())
+                .put("time", Instant.ofEpochMilli(server.getEvictedMillis()))
+                .put("paused", server.getIsEvicted()))
         .toList();
   }
 
@@ -116,19 +115,18 @@ final class ServicesOutput {
 
   static List<Json> json(ServicesCheck check) {
     return check.getServicesList().stream()
-        .map(
-            service ->
-                Json.object()
-                    .put("name", service.getName())
-                    .put("state", lowerCase(service.getState()))
-                    .put("alerts", service.getIsAlerting())
-                    .put("slower_because", service.getSlowerBecause())
-                    .put("volumes", service.getVolumesList())
-                    .put("holder", service.getSpares().getHolder())
-                    .put("spares", service.getSpares().getReadyList())
-                    .put(
-                        "causes",
-                        service.getCausesList().stream().map(each -> json(each, check)).toList()))
+        .map(service ->
+            Json.object()
+                .put("name", service.getName())
+                .put("state", lowerCase(service.getState()))
+                .put("alerts", service.getIsAlerting())
+                .put("slower_because", service.getSlowerBecause())
+                .put("volumes", service.getVolumesList())
+                .put("holder", service.getSpares().getHolder())
+                .put("spares", service.getSpares().getReadyList())
+                .put(
+                    "causes",
+                    service.getCausesList().stream().map(each -> json(each, check)).toList()))
         .toList();
   }
 

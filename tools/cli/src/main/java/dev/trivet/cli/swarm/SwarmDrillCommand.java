@@ -71,10 +71,8 @@ final class SwarmDrillCommand implements Callable<Integer> {
   }
 
   private void print(List<Drill.Move> moves) {
-    moves.forEach(
-        move ->
-            output.line(
-                "%s to %s: away for %d s".formatted(move.from(), move.to(), seconds(move))));
+    moves.forEach(move ->
+        output.line("%s to %s: away for %d s".formatted(move.from(), move.to(), seconds(move))));
     output.line("");
     output.line(
         "A real failover also waits until swarm notices the loss: docs/how-to/deploy-swarm.md#how-long-a-failover-takes");

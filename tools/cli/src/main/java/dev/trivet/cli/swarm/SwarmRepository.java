@@ -69,10 +69,9 @@ final class SwarmRepository {
 
   private static ScheduledRepository scheduled(SwarmSession session) {
     return ScheduledRepository.read(session)
-        .orElseThrow(
-            () ->
-                ErrorCode.INVALID_ARGUMENT.exception(
-                    "give the repository with --repo, because 'trivet swarm backup' has set up none"));
+        .orElseThrow(() ->
+            ErrorCode.INVALID_ARGUMENT.exception(
+                "give the repository with --repo, because 'trivet swarm backup' has set up none"));
   }
 
   private Opened open(ProgressBar progress) {

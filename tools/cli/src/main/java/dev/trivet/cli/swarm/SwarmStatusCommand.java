@@ -47,17 +47,16 @@ final class SwarmStatusCommand extends SessionCommand {
         new Table("NODE", "SERVER", "ADDRESS", "STATE", "TASK", "IMAGE", "DATA", "ENCRYPTED");
     report
         .nodes()
-        .forEach(
-            node ->
-                nodes.row(
-                    node.name(),
-                    node.server(),
-                    node.address(),
-                    node.state(),
-                    node.task(),
-                    node.image(),
-                    node.data(),
-                    node.encrypted()));
+        .forEach(node ->
+            nodes.row(
+                node.name(),
+                node.server(),
+                node.address(),
+                node.state(),
+                node.task(),
+                node.image(),
+                node.data(),
+                node.encrypted()));
     nodes.print(output);
     output.line("");
     Table drivers = new Table("SERVER", "VOLUME DRIVER");

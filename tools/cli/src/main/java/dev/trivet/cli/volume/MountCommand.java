@@ -72,15 +72,14 @@ public final class MountCommand extends ClientCall {
           .addShutdownHook(
               Thread.ofPlatform()
                   .name("unmount-at-exit")
-                  .unstarted(
-                      () -> {
-                        mount.close();
-                        if (!hasFailed) {
-                          // A mount that was signalled to stop and did so has not failed, whatever
-                          // the signal was.
-                          Runtime.getRuntime().halt(exitCode(mount));
-                        }
-                      }));
+                  .unstarted(() -> {
+                    mount.close();
+                    if (!hasFailed) {
+                      // A mount that was signalled to stop and did so has not failed, whatever
+                      // the signal was.
+                      Runtime.getRuntime().halt(exitCode(mount));
+                    }
+                  }));
       try {
         output.place("mounted " + volume + " at ", directory);
       } catch (TrivetException e) {

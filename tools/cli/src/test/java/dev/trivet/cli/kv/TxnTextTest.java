@@ -71,12 +71,11 @@ final class TxnTextTest {
   }
 
   private static void assertWrong(String compare, String operation, String text) {
-    assertThatThrownBy(
-            () ->
-                TxnText.of(
-                    compare.isEmpty() ? List.of() : List.of(compare),
-                    operation.isEmpty() ? List.of() : List.of(operation),
-                    List.of()))
+    assertThatThrownBy(() ->
+            TxnText.of(
+                compare.isEmpty() ? List.of() : List.of(compare),
+                operation.isEmpty() ? List.of() : List.of(operation),
+                List.of()))
         .hasMessageContaining(text);
   }
 }

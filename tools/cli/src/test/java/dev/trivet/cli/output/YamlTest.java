@@ -11,7 +11,8 @@ final class YamlTest {
     String text = "a long line ".repeat(20);
     String json =
         """
-        {"kvs":[{"version":"1","level":2}],"more":true,"map":{},"list":[],"text":"TEXT"}""";
+        {"kvs":[{"version":"1","level":2}],"more":true,"map":{},"list":[],"text":"TEXT"}\
+        """;
 
     assertThat(Yaml.of("{}")).isEqualTo("{}\n");
     assertThat(Yaml.of(json.replace("TEXT", text)))
@@ -32,7 +33,8 @@ final class YamlTest {
   void keysAndValuesThatLookLikeYamlKeepTheirMeaning() throws InvalidProtocolBufferException {
     String json =
         """
-        {"a: b":"c: d","#":"\\n\\t\\u0000\\"ü","no":"no","1":[[1.5E12,null],["~"]],"":" "}""";
+        {"a: b":"c: d","#":"\\n\\t\\u0000\\"ü","no":"no","1":[[1.5E12,null],["~"]],"":" "}\
+        """;
     org.yaml.snakeyaml.Yaml parser = new org.yaml.snakeyaml.Yaml();
 
     assertThat(parser.<Object>load(Yaml.of(json))).isEqualTo(parser.load(json));

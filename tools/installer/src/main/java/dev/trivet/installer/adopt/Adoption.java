@@ -297,7 +297,8 @@ public final class Adoption {
           """
           %s has run since the copy, so the old data and the stack's may each have writes that the other lacks. Choose one:
             to keep the old data, run this command with --undo, and then without
-            to keep the stack's data, stop the old containers and run 'docker config rm %s'"""
+            to keep the stack's data, stop the old containers and run 'docker config rm %s'\
+          """
               .formatted(String.join(", ", names), AdoptionState.nameOf(stack)));
     }
   }
@@ -469,10 +470,9 @@ public final class Adoption {
     failOn(
         existing.stream()
             .filter(name -> !claimed.contains(name))
-            .map(
-                name ->
-                    "the volume %1$s exists already; run 'trivet volume rm %1$s', or choose another name with --stack"
-                        .formatted(name))
+            .map(name ->
+                "the volume %1$s exists already; run 'trivet volume rm %1$s', or choose another name with --stack"
+                    .formatted(name))
             .toList());
     plan.volumes().forEach(volume -> claimed.add(volume.name()));
     return new AdoptionState(

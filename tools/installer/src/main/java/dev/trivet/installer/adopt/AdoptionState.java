@@ -56,14 +56,13 @@ record AdoptionState(
   private static Optional<AdoptionState> read(Daemon manager, String stack) {
     return find(manager, stack)
         .map(config -> Json.parse(config.labels().getOrDefault(LABEL, "")))
-        .map(
-            state ->
-                new AdoptionState(
-                    state.text("origin"),
-                    Set.copyOf(state.texts("volumes")),
-                    Set.copyOf(state.texts("jobs")),
-                    state.flag("may_be_in_use"),
-                    Set.copyOf(state.texts("copied_runs"))));
+        .map(state ->
+            new AdoptionState(
+                state.text("origin"),
+                Set.copyOf(state.texts("volumes")),
+                Set.copyOf(state.texts("jobs")),
+                state.flag("may_be_in_use"),
+                Set.copyOf(state.texts("copied_runs"))));
   }
 
   /** The data of these stopped containers is copied. */

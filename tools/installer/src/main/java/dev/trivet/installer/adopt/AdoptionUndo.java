@@ -58,10 +58,9 @@ final class AdoptionUndo {
     Optional<AdoptionState> unfinished = AdoptionState.read(session.manager(), stack, origin);
     OldSettings old = requireOldSettings(origin, unfinished.isPresent());
     AdoptionState checkpoint =
-        unfinished.orElseGet(
-            () ->
-                new AdoptionState(
-                    origin, old.volumes(), jobsOf(old), /* mayBeInUse= */ true, Set.of()));
+        unfinished.orElseGet(() ->
+            new AdoptionState(
+                origin, old.volumes(), jobsOf(old), /* mayBeInUse= */ true, Set.of()));
     Runnable putBack = source.isStack() ? prepareStack(old) : prepareProject(old);
     if (session.progress().isDryRun()) {
       return;
@@ -71,15 +70,14 @@ final class AdoptionUndo {
             .formatted(
                 source.name(),
                 checkpoint.mayBeInUse() ? ", without what the stack has written" : ""));
-    withVolumes.accept(
-        volumes -> {
-          checkpoint.write(session.manager(), stack);
-          StackRemoval.run(session, StackDryRun.nameFor(stack));
-          putBack.run();
-          Set<String> unused = new TreeSet<>(checkpoint.volumes());
-          unused.removeAll(mountedBy(session.swarm().services()));
-          unused.forEach(volume -> volumes.remove(volume, /* purges= */ !checkpoint.mayBeInUse()));
-        });
+    withVolumes.accept(volumes -> {
+      checkpoint.write(session.manager(), stack);
+      StackRemoval.run(session, StackDryRun.nameFor(stack));
+      putBack.run();
+      Set<String> unused = new TreeSet<>(checkpoint.volumes());
+      unused.removeAll(mountedBy(session.swarm().services()));
+      unused.forEach(volume -> volumes.remove(volume, /* purges= */ !checkpoint.mayBeInUse()));
+    });
     AdoptionState.remove(session.manager(), stack);
     file.removeOldSettings();
   }
@@ -90,21 +88,19 @@ final class AdoptionUndo {
     boolean isAdopted =
         !services.isEmpty()
             && saved
-                .map(
-                    old ->
-                        old.volumes().isEmpty()
-                            || !Collections.disjoint(old.volumes(), mountedBy(services)))
+                .map(old ->
+                    old.volumes().isEmpty()
+                        || !Collections.disjoint(old.volumes(), mountedBy(services)))
                 .orElse(true);
     if (!isUnfinished && !isAdopted) {
       throw ErrorCode.CHECK_FAILED.exception(
           "there is nothing to undo: no adoption is unfinished, and no stack %s runs from %s"
               .formatted(stack, file.path()));
     }
-    return saved.orElseThrow(
-        () ->
-            ErrorCode.CHECK_FAILED.exception(
-                "%s does not have the old settings of %s; give the --stack-file of its adoption, or go back by hand: docs/how-to/adopt.md#go-back"
-                    .formatted(file.oldSettings(), source.name())));
+    return saved.orElseThrow(() ->
+        ErrorCode.CHECK_FAILED.exception(
+            "%s does not have the old settings of %s; give the --stack-file of its adoption, or go back by hand: docs/how-to/adopt.md#go-back"
+                .formatted(file.oldSettings(), source.name())));
   }
 
   private static Set<String> jobsOf(OldSettings old) {
@@ -170,22 +166,20 @@ final class AdoptionUndo {
     existing.addAll(session.swarm().configIds().values());
 
     old.specs()
-        .forEach(
-            (name, spec) -> {
-              Json container = new ServiceEditor(spec).container();
-              Set<String> needed = new HashSet<>(ServiceSpec.parse(spec).networks());
-              container.list("Secrets").forEach(secret -> needed.add(secret.text("SecretID")));
-              container.list("Configs").forEach(config -> needed.add(config.text("ConfigID")));
-              needed.removeIf(
-                  id ->
-                      existing.contains(id)
-                          || session.manager().find("/networks/" + id + "?scope=swarm") != null);
-              if (!needed.isEmpty()) {
-                throw ErrorCode.CHECK_FAILED.exception(
-                    "a network, secret or config of the old %s was removed (%s), so go back by hand: docs/how-to/adopt.md#go-back"
-                        .formatted(name, String.join(", ", needed)));
-              }
-            });
+        .forEach((name, spec) -> {
+          Json container = new ServiceEditor(spec).container();
+          Set<String> needed = new HashSet<>(ServiceSpec.parse(spec).networks());
+          container.list("Secrets").forEach(secret -> needed.add(secret.text("SecretID")));
+          container.list("Configs").forEach(config -> needed.add(config.text("ConfigID")));
+          needed.removeIf(id ->
+              existing.contains(id)
+                  || session.manager().find("/networks/" + id + "?scope=swarm") != null);
+          if (!needed.isEmpty()) {
+            throw ErrorCode.CHECK_FAILED.exception(
+                "a network, secret or config of the old %s was removed (%s), so go back by hand: docs/how-to/adopt.md#go-back"
+                    .formatted(name, String.join(", ", needed)));
+          }
+        });
     return () -> {
       old.specs()
           .forEach(

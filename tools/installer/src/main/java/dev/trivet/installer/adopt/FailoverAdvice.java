@@ -61,10 +61,8 @@ final class FailoverAdvice {
 
   private static Optional<Database> databaseOf(Json service, Map<String, String> imageVariables) {
     return Stream.of(Database.values())
-        .filter(
-            each ->
-                imageNameOf(service).matches(each.images)
-                    || imageVariables.containsKey(each.variable))
+        .filter(each ->
+            imageNameOf(service).matches(each.images) || imageVariables.containsKey(each.variable))
         .findFirst();
   }
 

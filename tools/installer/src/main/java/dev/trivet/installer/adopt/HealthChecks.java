@@ -21,16 +21,14 @@ final class HealthChecks {
     }
     String command = commandOf(service);
     namesOf(service)
-        .filter(
-            name ->
-                Pattern.compile(BEFORE_HOST + Pattern.quote(name) + "(?![\\w.-])")
-                    .matcher(command)
-                    .find())
-        .forEach(
-            name ->
-                findings.obstacle(
-                    "%s: its health check uses the name %s, which swarm resolves only once the check has passed; use localhost",
-                    service.name, name));
+        .filter(name ->
+            Pattern.compile(BEFORE_HOST + Pattern.quote(name) + "(?![\\w.-])")
+                .matcher(command)
+                .find())
+        .forEach(name ->
+            findings.obstacle(
+                "%s: its health check uses the name %s, which swarm resolves only once the check has passed; use localhost",
+                service.name, name));
   }
 
   private static String commandOf(Draft service) {

@@ -17,23 +17,22 @@ final class Images {
    * @param images their ids, by their new names
    */
   static void copy(SwarmSession session, List<Server> servers, Map<String, String> images) {
-    images.forEach(
-        (name, id) -> {
-          int colon = name.lastIndexOf(':');
-          String query =
-              "repo=%s&tag=%s".formatted(name.substring(0, colon), name.substring(colon + 1));
-          session.manager().require("POST", "/images/" + id + "/tag?" + query, null);
-          for (Server server : servers) {
-            Daemon daemon = session.daemonOf(server);
-            if (!daemon.hasImage(name)) {
-              session
-                  .progress()
-                  .change(
-                      "copy %s to %s".formatted(name, server),
-                      () -> session.manager().transferImage(name, daemon));
-            }
-          }
-        });
+    images.forEach((name, id) -> {
+      int colon = name.lastIndexOf(':');
+      String query =
+          "repo=%s&tag=%s".formatted(name.substring(0, colon), name.substring(colon + 1));
+      session.manager().require("POST", "/images/" + id + "/tag?" + query, null);
+      for (Server server : servers) {
+        Daemon daemon = session.daemonOf(server);
+        if (!daemon.hasImage(name)) {
+          session
+              .progress()
+              .change(
+                  "copy %s to %s".formatted(name, server),
+                  () -> session.manager().transferImage(name, daemon));
+        }
+      }
+    });
   }
 
   /** Swarm can also pull an image when it is needed, so a failure is only a warning. */

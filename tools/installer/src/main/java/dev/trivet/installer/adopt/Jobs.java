@@ -31,13 +31,11 @@ public final class Jobs {
       ComposeProject project, List<Container> containers, Set<String> known) {
     return project.services().keySet().stream()
         .filter(service -> !project.isStack() && !containers.isEmpty() && !known.contains(service))
-        .filter(
-            service ->
-                !isJob(project, Set.of(), service) && isJob(project, Set.of(service), service))
-        .filter(
-            service ->
-                containers.stream()
-                    .noneMatch(each -> each.service().equals(service) && each.isRunning()))
+        .filter(service ->
+            !isJob(project, Set.of(), service) && isJob(project, Set.of(service), service))
+        .filter(service ->
+            containers.stream()
+                .noneMatch(each -> each.service().equals(service) && each.isRunning()))
         .toList();
   }
 

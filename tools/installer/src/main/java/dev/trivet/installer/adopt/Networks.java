@@ -71,11 +71,10 @@ final class Networks {
       joined.put(key, aliases.isEmpty() ? Json.object() : Map.of("aliases", aliases));
       declared.fields(key).keySet().stream()
           .filter(setting -> !setting.equals("aliases"))
-          .forEach(
-              setting ->
-                  findings.note(
-                      "%s: loses what swarm does not support: networks.%s.%s",
-                      service.name, key, setting));
+          .forEach(setting ->
+              findings.note(
+                  "%s: loses what swarm does not support: networks.%s.%s",
+                  service.name, key, setting));
     }
     service.target.put("networks", hasAliases ? joined : joined.fields().keySet());
   }

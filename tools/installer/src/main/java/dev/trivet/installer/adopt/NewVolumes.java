@@ -63,12 +63,11 @@ final class NewVolumes implements AutoCloseable {
   void requireUnused(Plan.Volume volume) {
     if (exists(volume.name())) {
       copy.compare(sourceOf(volume), volume.name())
-          .ifPresent(
-              difference -> {
-                throw ErrorCode.CHECK_FAILED.exception(
-                    "the stack may have written to %1$s, which differs from the old data (%2$s); to copy that again, run 'trivet volume rm %1$s'"
-                        .formatted(volume.name(), difference));
-              });
+          .ifPresent(difference -> {
+            throw ErrorCode.CHECK_FAILED.exception(
+                "the stack may have written to %1$s, which differs from the old data (%2$s); to copy that again, run 'trivet volume rm %1$s'"
+                    .formatted(volume.name(), difference));
+          });
     }
   }
 
@@ -90,14 +89,13 @@ final class NewVolumes implements AutoCloseable {
     progress.await(
         "the interrupted copy has released " + name,
         () ->
-            whileInUse(
-                () -> {
-                  var _ =
-                      client
-                          .volumes()
-                          .update(UpdateVolume.newBuilder().setName(name).setShared(false).build());
-                  mirrors.put(name, archives.mirror(client, name, sourceOf(volume)));
-                }));
+            whileInUse(() -> {
+              var _ =
+                  client
+                      .volumes()
+                      .update(UpdateVolume.newBuilder().setName(name).setShared(false).build());
+              mirrors.put(name, archives.mirror(client, name, sourceOf(volume)));
+            }));
     var _ = pass(volume, false);
   }
 
@@ -160,10 +158,9 @@ final class NewVolumes implements AutoCloseable {
               progress.await(
                   name + " is free",
                   () ->
-                      whileInUse(
-                          () -> {
-                            var _ = client.volumes().delete(name, purges);
-                          })));
+                      whileInUse(() -> {
+                        var _ = client.volumes().delete(name, purges);
+                      })));
     }
   }
 

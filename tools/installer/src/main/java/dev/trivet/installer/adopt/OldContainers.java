@@ -93,11 +93,9 @@ final class OldContainers {
     // A container inherits the project's label from an image that Compose has built.
     return labelled(session.manager(), PROJECT_LABEL + "=" + name).stream()
         .filter(each -> each.label("com.docker.compose.oneoff").equals("False"))
-        .map(
-            each ->
-                new Container(
-                    each.label("com.docker.compose.service"),
-                    session.docker().container(each.id())))
+        .map(each ->
+            new Container(
+                each.label("com.docker.compose.service"), session.docker().container(each.id())))
         .toList();
   }
 
@@ -117,12 +115,11 @@ final class OldContainers {
       tasks.stream()
           .filter(task -> task.isWanted() || task.equals(tasks.getFirst()))
           .filter(task -> !task.nodeId().isEmpty() && !task.nodeId().equals(nodeId))
-          .forEach(
-              task ->
-                  servers.put(
-                      service.name().substring(project.name().length() + 1),
-                      new Inventory.Host(
-                          task.nodeId(), hostnames.getOrDefault(task.nodeId(), task.nodeId()))));
+          .forEach(task ->
+              servers.put(
+                  service.name().substring(project.name().length() + 1),
+                  new Inventory.Host(
+                      task.nodeId(), hostnames.getOrDefault(task.nodeId(), task.nodeId()))));
     }
     return servers;
   }
@@ -186,11 +183,10 @@ final class OldContainers {
   List<Container> toStop(Plan plan, List<Container> containers) {
     return containers.stream()
         .filter(each -> project.services().containsKey(each.service()))
-        .filter(
-            each ->
-                !project.isStack()
-                    || plan.volumes().stream()
-                        .anyMatch(volume -> volume.services().contains(each.service())))
+        .filter(each ->
+            !project.isStack()
+                || plan.volumes().stream()
+                    .anyMatch(volume -> volume.services().contains(each.service())))
         .sorted(Comparator.comparing(this::isDatabase))
         .toList();
   }
@@ -279,15 +275,11 @@ final class OldContainers {
   /** The files from which Compose has made the containers, but which are not among these. */
   static List<String> missingFiles(List<Container> containers, List<Path> given) {
     return containers.stream()
-        .flatMap(
-            container ->
-                Stream.of(
-                    container.inspected().label(PROJECT_LABEL + ".config_files").split(",", -1)))
-        .filter(
-            file ->
-                !file.matches("-?")
-                    && given.stream()
-                        .noneMatch(each -> each.endsWith(file.replaceFirst(".*/", ""))))
+        .flatMap(container ->
+            Stream.of(container.inspected().label(PROJECT_LABEL + ".config_files").split(",", -1)))
+        .filter(file ->
+            !file.matches("-?")
+                && given.stream().noneMatch(each -> each.endsWith(file.replaceFirst(".*/", ""))))
         .distinct()
         .toList();
   }

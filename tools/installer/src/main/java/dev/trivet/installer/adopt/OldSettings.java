@@ -136,25 +136,21 @@ record OldSettings(
       mergedStarts.add(
           earlier.starts.stream()
               .filter(old -> old.service().equals(now.service()))
-              .filter(
-                  old ->
-                      now.restart().equals(OldContainers.POLICIES_WHILE_STOPPED.get(old.policy())))
+              .filter(old ->
+                  now.restart().equals(OldContainers.POLICIES_WHILE_STOPPED.get(old.policy())))
               .map(old -> new Start(now.service(), old.restart(), now.isJob()))
               .findFirst()
               .orElse(now));
     }
     Map<String, Json> mergedSpecs = new TreeMap<>(specs);
     Set<String> mergedStopped = new TreeSet<>(stopped);
-    earlier.specs.forEach(
-        (name, old) -> {
-          Json now = specs.get(name);
-          if (now != null
-              && earlier.stopped.contains(name)
-              && ServiceSpec.parse(now).replicas() == 0) {
-            mergedSpecs.put(name, old);
-            mergedStopped.add(name);
-          }
-        });
+    earlier.specs.forEach((name, old) -> {
+      Json now = specs.get(name);
+      if (now != null && earlier.stopped.contains(name) && ServiceSpec.parse(now).replicas() == 0) {
+        mergedSpecs.put(name, old);
+        mergedStopped.add(name);
+      }
+    });
     return new OldSettings(origin, volumes, mergedStarts, mergedSpecs, mergedStopped);
   }
 
@@ -165,15 +161,14 @@ record OldSettings(
         .put(
             "starts",
             starts.stream()
-                .map(
-                    each ->
-                        Map.of(
-                            "service",
-                            each.service(),
-                            "restart",
-                            each.restart(),
-                            "is_job",
-                            each.isJob()))
+                .map(each ->
+                    Map.of(
+                        "service",
+                        each.service(),
+                        "restart",
+                        each.restart(),
+                        "is_job",
+                        each.isJob()))
                 .toList())
         .put("specs", specs)
         .put("stopped", stopped);

@@ -118,20 +118,17 @@ public final class Planner {
     names.stream()
         .map(name -> choices.stack() + "_" + name)
         .filter(name -> !name.matches(SWARM_NAME))
-        .forEach(
-            name ->
-                findings.obstacle(
-                    "swarm rejects the service name %s; it takes up to 63 letters, digits, '-' and '_'",
-                    name));
+        .forEach(name ->
+            findings.obstacle(
+                "swarm rejects the service name %s; it takes up to 63 letters, digits, '-' and '_'",
+                name));
     inventory.containers().stream()
-        .filter(
-            container ->
-                container.isRunning() && !project.services().containsKey(container.service()))
-        .forEach(
-            container ->
-                findings.mismatch(
-                    "%s: it runs, but is not in the files; name its file or --profile, or stop it",
-                    container.service()));
+        .filter(container ->
+            container.isRunning() && !project.services().containsKey(container.service()))
+        .forEach(container ->
+            findings.mismatch(
+                "%s: it runs, but is not in the files; name its file or --profile, or stop it",
+                container.service()));
   }
 
   /** Names exactly the image that runs: on another server, its tag may mean a newer version. */
@@ -196,21 +193,19 @@ public final class Planner {
     service.source.fields("environment").keySet().stream()
         .filter(key -> !expected.containsKey(key) && actual.containsKey(key))
         .forEach(key -> expected.put(key, defaults.getOrDefault(key, "")));
-    expected.forEach(
-        (key, value) -> {
-          if (!value.equals(actual.get(key)) && !(project.isStack() && value.contains("{{"))) {
-            findings.mismatch("%s: its container has another value for %s", service.name, key);
-          }
-        });
-    actual.forEach(
-        (key, value) -> {
-          if (service.image != null
-              && !expected.containsKey(key)
-              && !value.equals(defaults.get(key))
-              && !key.matches(ADDED_VARIABLES)) {
-            findings.mismatch("%s: its container has %s, and the files do not", service.name, key);
-          }
-        });
+    expected.forEach((key, value) -> {
+      if (!value.equals(actual.get(key)) && !(project.isStack() && value.contains("{{"))) {
+        findings.mismatch("%s: its container has another value for %s", service.name, key);
+      }
+    });
+    actual.forEach((key, value) -> {
+      if (service.image != null
+          && !expected.containsKey(key)
+          && !value.equals(defaults.get(key))
+          && !key.matches(ADDED_VARIABLES)) {
+        findings.mismatch("%s: its container has %s, and the files do not", service.name, key);
+      }
+    });
     Map<String, String> mounted = new HashMap<>();
     for (MountPoint mount : container.mounts()) {
       String target = Mount.normalize(mount.destination());
@@ -233,11 +228,9 @@ public final class Planner {
         }
       }
     }
-    mounted.forEach(
-        (target, source) ->
-            findings.mismatch(
-                "%s: its container has %s at %s, and the files do not",
-                service.name, source, target));
+    mounted.forEach((target, source) ->
+        findings.mismatch(
+            "%s: its container has %s at %s, and the files do not", service.name, source, target));
   }
 
   private static boolean isSame(String first, String second) {
@@ -250,11 +243,10 @@ public final class Planner {
   private static boolean isConfigOrSecret(Draft service, String target) {
     return Stream.of("configs", "secrets")
         .flatMap(kind -> service.source.list(kind).stream())
-        .map(
-            item ->
-                item.has("target")
-                    ? item.text("target")
-                    : item.has("source") ? item.text("source") : item.text())
+        .map(item ->
+            item.has("target")
+                ? item.text("target")
+                : item.has("source") ? item.text("source") : item.text())
         .anyMatch(name -> List.of(name, "/" + name, "/run/secrets/" + name).contains(target));
   }
 }

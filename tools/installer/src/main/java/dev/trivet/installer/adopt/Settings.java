@@ -84,14 +84,13 @@ final class Settings {
     List<String> dropped = new ArrayList<>();
     source
         .fields("healthcheck")
-        .forEach(
-            (key, value) -> {
-              if (HEALTH_CHECK.contains(key)) {
-                target.child("healthcheck").put(key, value.copy());
-              } else {
-                dropped.add("healthcheck." + key);
-              }
-            });
+        .forEach((key, value) -> {
+          if (HEALTH_CHECK.contains(key)) {
+            target.child("healthcheck").put(key, value.copy());
+          } else {
+            dropped.add("healthcheck." + key);
+          }
+        });
     convertDeploy(service, dropped);
     nameTheRest(service, dropped);
   }
@@ -147,14 +146,13 @@ final class Settings {
     }
     source
         .fields("deploy")
-        .forEach(
-            (key, value) -> {
-              if (DEPLOY.contains(key) && !isEmpty(value)) {
-                deploy.put(key, value.copy());
-              } else if (!key.matches("replicas|labels|resources") && !isEmpty(value)) {
-                dropped.add("deploy." + key);
-              }
-            });
+        .forEach((key, value) -> {
+          if (DEPLOY.contains(key) && !isEmpty(value)) {
+            deploy.put(key, value.copy());
+          } else if (!key.matches("replicas|labels|resources") && !isEmpty(value)) {
+            dropped.add("deploy." + key);
+          }
+        });
     for (String config : List.of("update_config", "rollback_config")) {
       if (deploy.has(config, "max_failure_ratio")) {
         deploy

@@ -315,12 +315,10 @@ final class Storage {
   private boolean isChosen(String label) {
     List<String> matching =
         choices.keptLocal().stream()
-            .filter(
-                given ->
-                    given.equals(label)
-                        || (given.contains("/")
-                            && real(project.directory().resolve(given))
-                                .equals(real(Path.of(label)))))
+            .filter(given ->
+                given.equals(label)
+                    || (given.contains("/")
+                        && real(project.directory().resolve(given)).equals(real(Path.of(label)))))
             .toList();
     usedChoices.addAll(matching);
     return !matching.isEmpty();
@@ -338,9 +336,8 @@ final class Storage {
   List<Plan.Volume> finish() {
     choices.keptLocal().stream()
         .filter(given -> !usedChoices.contains(given))
-        .forEach(
-            given ->
-                findings.obstacle("--keep-local %s names no data that would be copied", given));
+        .forEach(given ->
+            findings.obstacle("--keep-local %s names no data that would be copied", given));
     writers.forEach(this::checkWriters);
     List<Plan.Volume> planned = new ArrayList<>();
     for (NewVolume volume : volumes.values()) {

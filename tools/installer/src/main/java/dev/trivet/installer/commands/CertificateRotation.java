@@ -59,11 +59,10 @@ public final class CertificateRotation {
                 () ->
                     deployment
                         .numbers()
-                        .forEach(
-                            number ->
-                                session
-                                    .swarm()
-                                    .update(Deployment.serviceName(number), secrets.using(pair))));
+                        .forEach(number ->
+                            session
+                                .swarm()
+                                .update(Deployment.serviceName(number), secrets.using(pair))));
         deployment.numbers().forEach(nodes::awaitRunning);
         nodes.awaitLogin();
         nodes.awaitHealthy(deployment.numbers());

@@ -106,11 +106,10 @@ public final class DataMove {
             member + " has stopped",
             () ->
                 session.swarm().tasks(session.swarm().service(serviceName)).stream()
-                    .filter(
-                        task ->
-                            task.nodeId().equals(disk.server().id())
-                                && DataDirectory.sourceOf(task).equals(source)
-                                && !task.hasStopped())
+                    .filter(task ->
+                        task.nodeId().equals(disk.server().id())
+                            && DataDirectory.sourceOf(task).equals(source)
+                            && !task.hasStopped())
                     .map(task -> "its task is " + task.describe())
                     .toList());
     String copy;

@@ -32,9 +32,8 @@ public final class Heartbeat {
               () ->
                   session
                       .swarm()
-                      .updateSwarm(
-                          spec ->
-                              spec.child("Dispatcher").put("HeartbeatPeriod", MINIMUM.toNanos())));
+                      .updateSwarm(spec ->
+                          spec.child("Dispatcher").put("HeartbeatPeriod", MINIMUM.toNanos())));
     }
   }
 

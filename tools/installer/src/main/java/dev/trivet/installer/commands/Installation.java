@@ -284,21 +284,20 @@ public final class Installation {
       // Before the login, because they may have the votes.
       before
           .uninstalledNodes()
-          .forEach(
-              (number, host) ->
-                  NodeAddition.deploy(
-                      session,
-                      number,
-                      host,
-                      image,
-                      before.labelledDirectory(number).orElse(null),
-                      isSecure
-                          ? new Secrets(session)
-                              .using(
-                                  new Secrets.Pair(
-                                      certificates.getFirst(),
-                                      variables.getOrDefault(StackVariables.KEY, "")))
-                          : _ -> {}));
+          .forEach((number, host) ->
+              NodeAddition.deploy(
+                  session,
+                  number,
+                  host,
+                  image,
+                  before.labelledDirectory(number).orElse(null),
+                  isSecure
+                      ? new Secrets(session)
+                          .using(
+                              new Secrets.Pair(
+                                  certificates.getFirst(),
+                                  variables.getOrDefault(StackVariables.KEY, "")))
+                      : _ -> {}));
       Nodes nodes = new Nodes(session, cluster);
       progress.say("log in to the cluster");
       nodes.awaitFirstLogin();
@@ -326,11 +325,10 @@ public final class Installation {
                   hasAuthentication ? cluster.login().orElse(null) : null);
       credentials
           .browserCa()
-          .ifPresent(
-              ca ->
-                  progress.say(
-                      "wrote the CA for browsers to "
-                          + ClientConfiguration.writeBrowserCa(settings, ca)));
+          .ifPresent(ca ->
+              progress.say(
+                  "wrote the CA for browsers to "
+                      + ClientConfiguration.writeBrowserCa(settings, ca)));
       Path s3 = null;
       if (managesUsers) {
         AccessKey key =

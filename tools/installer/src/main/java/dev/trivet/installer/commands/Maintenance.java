@@ -121,10 +121,9 @@ public final class Maintenance {
     if (deployment.numberOn(leaving).isPresent()) {
       others.stream()
           .filter(each -> deployment.numberOn(each).isPresent() && !isInService(each))
-          .forEach(
-              each ->
-                  problems.add(
-                      "%s has a node too, and is '%s'".formatted(Server.of(each), each.state())));
+          .forEach(each ->
+              problems.add(
+                  "%s has a node too, and is '%s'".formatted(Server.of(each), each.state())));
     }
     return problems;
   }
@@ -140,28 +139,24 @@ public final class Maintenance {
   private void requireSpare(ClusterConnection cluster) {
     deployment
         .numberOn(node)
-        .ifPresent(
-            number -> {
-              List<Integer> others = deployment.without(number).numbers();
-              ClusterStatusResponse status = cluster.status();
-              requireNone(
-                  others.stream()
-                      .filter(
-                          other ->
-                              Members.find(status, other)
-                                  .filter(MemberStatus::getIsReachable)
-                                  .isEmpty())
-                      .map(other -> Deployment.memberName(other) + " is not reachable")
-                      .toList());
-              long voters =
-                  status.getMembersList().stream()
-                      .filter(member -> member.getRole().equals("VOTER"))
-                      .count();
-              if (otherVoters(status, number).size() * 2L <= voters) {
-                requireNone(List.of("the other nodes do not have a majority of the votes"));
-              }
-              new Nodes(session, cluster).awaitHealthy(others);
-            });
+        .ifPresent(number -> {
+          List<Integer> others = deployment.without(number).numbers();
+          ClusterStatusResponse status = cluster.status();
+          requireNone(
+              others.stream()
+                  .filter(other ->
+                      Members.find(status, other).filter(MemberStatus::getIsReachable).isEmpty())
+                  .map(other -> Deployment.memberName(other) + " is not reachable")
+                  .toList());
+          long voters =
+              status.getMembersList().stream()
+                  .filter(member -> member.getRole().equals("VOTER"))
+                  .count();
+          if (otherVoters(status, number).size() * 2L <= voters) {
+            requireNone(List.of("the other nodes do not have a majority of the votes"));
+          }
+          new Nodes(session, cluster).awaitHealthy(others);
+        });
   }
 
   private static List<String> otherVoters(ClusterStatusResponse status, int number) {
@@ -185,11 +180,10 @@ public final class Maintenance {
         .numberOn(node)
         .filter(number -> Deployment.memberName(number).equals(status.getLeader()))
         .flatMap(number -> otherVoters(status, number).stream().findFirst())
-        .ifPresent(
-            next ->
-                progress.change(
-                    "make " + next + " the leader",
-                    () -> cluster.client().cluster().transferLeader(next)));
+        .ifPresent(next ->
+            progress.change(
+                "make " + next + " the leader",
+                () -> cluster.client().cluster().transferLeader(next)));
   }
 
   private void drain() {
@@ -228,12 +222,11 @@ public final class Maintenance {
         service.name() + " runs elsewhere",
         () ->
             session.swarm().tasks(service).stream()
-                .filter(
-                    task ->
-                        task.isWanted()
-                            && !task.isRunning()
-                            && !isUnplaced(task)
-                            && task.state() != Task.State.COMPLETE)
+                .filter(task ->
+                    task.isWanted()
+                        && !task.isRunning()
+                        && !isUnplaced(task)
+                        && task.state() != Task.State.COMPLETE)
                 .map(task -> "its task is " + task.describe())
                 .toList());
     List<Task> tasks = session.swarm().tasks(service);
@@ -251,11 +244,8 @@ public final class Maintenance {
 
   private Stream<Task> tasksHere() {
     return session.swarm().tasks(DockerApi.ALL).stream()
-        .filter(
-            task ->
-                task.nodeId().equals(node.id())
-                    && !task.hasStopped()
-                    && task.spec().hasContainer());
+        .filter(task ->
+            task.nodeId().equals(node.id()) && !task.hasStopped() && task.spec().hasContainer());
   }
 
   private void setAvailability(String availability) {

@@ -110,11 +110,10 @@ public final class NodeAddition {
               + " has the label of a node without a service; start that with 'trivet swarm install', or remove the label trivet");
     }
     return IntStream.iterate(1, number -> number + 1)
-        .filter(
-            number ->
-                !deployment.nodes().containsKey(number)
-                    && deployment.labelled(number).isEmpty()
-                    && Members.find(status, number).isEmpty())
+        .filter(number ->
+            !deployment.nodes().containsKey(number)
+                && deployment.labelled(number).isEmpty()
+                && Members.find(status, number).isEmpty())
         .findFirst()
         .orElseThrow();
   }
@@ -135,9 +134,8 @@ public final class NodeAddition {
     Image image = new Preflight(session, Image.of(deployment.node(1))).prepare(server, deployment);
     Optional<DataDisk> disk =
         DataDirectory.of(deployment.node(1))
-            .map(
-                first ->
-                    new DataDisk(session, server, image, new DataDirectory(first.disk(), number)));
+            .map(first ->
+                new DataDisk(session, server, image, new DataDirectory(first.disk(), number)));
     disk.ifPresent(DataDisk::requireUnused);
     disk.ifPresent(DataDisk::create);
     if (server.node() == null) {

@@ -68,27 +68,24 @@ public final class Removal {
       session.repositoryServices().remove(kind, deletesData);
     }
     removeStack(Deployment.DRIVER_STACK, daemons.values());
-    daemons.forEach(
-        (server, daemon) ->
-            progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
+    daemons.forEach((server, daemon) ->
+        progress.change("remove the volume driver from " + server, () -> removeDriver(daemon)));
     // No driver is left to do this when a lost server returns.
     session.swarm().nodes().stream()
         .filter(EvictionLabels::isMarked)
-        .forEach(
-            node ->
-                progress.change(
-                    "end the pause of " + Server.of(node),
-                    () -> session.swarm().updateNode(node.id(), EvictionLabels::release)));
+        .forEach(node ->
+            progress.change(
+                "end the pause of " + Server.of(node),
+                () -> session.swarm().updateNode(node.id(), EvictionLabels::release)));
     removeStack(Deployment.STACK, daemons.values());
     if (deletesData) {
       for (SwarmNode node : deployment.servers()) {
         DataDirectory.of(node)
             .filter(directory -> !tryDelete(directory, node, deployment))
-            .ifPresent(
-                directory ->
-                    remaining.add(
-                        "on %s: rm -r %s"
-                            .formatted(Server.of(node), HostScript.quote(directory.path()))));
+            .ifPresent(directory ->
+                remaining.add(
+                    "on %s: rm -r %s"
+                        .formatted(Server.of(node), HostScript.quote(directory.path()))));
       }
       deleteData(deployment, daemons);
       removeHelpers(daemons.values()); // Helpers have deleted the data directories.
@@ -132,17 +129,15 @@ public final class Removal {
         users.add("the service " + service.name());
       }
     }
-    daemons.forEach(
-        (server, daemon) -> {
-          for (ContainerSummary container : new DockerApi(daemon).containers(DockerApi.ALL)) {
-            String service = container.label(ContainerSummary.SERVICE_NAME_LABEL);
-            if (container.mounts().stream()
-                    .anyMatch(mount -> mount.driver().equals(Deployment.DRIVER))
-                && !users.contains("the service " + service)) {
-              users.add("the container %s on %s".formatted(container.name(), server));
-            }
-          }
-        });
+    daemons.forEach((server, daemon) -> {
+      for (ContainerSummary container : new DockerApi(daemon).containers(DockerApi.ALL)) {
+        String service = container.label(ContainerSummary.SERVICE_NAME_LABEL);
+        if (container.mounts().stream().anyMatch(mount -> mount.driver().equals(Deployment.DRIVER))
+            && !users.contains("the service " + service)) {
+          users.add("the container %s on %s".formatted(container.name(), server));
+        }
+      }
+    });
     if (!users.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
           "Trivet's volumes are in use by " + String.join(", ", users) + "; remove them first");
@@ -213,27 +208,25 @@ public final class Removal {
   }
 
   private void deleteData(Deployment deployment, Map<Server, Daemon> daemons) {
-    daemons.forEach(
-        (server, daemon) -> {
-          // Only the local driver is asked: Docker would wait for the one that was just removed.
-          for (DockerVolume volume :
-              new DockerApi(daemon).volumes(Daemon.filter("driver", "local")).volumes()) {
-            String name = volume.name();
-            if (name.matches(Deployment.STACK + "_data-" + Deployment.NUMBER)) {
-              progress.change(
-                  "delete the volume " + name + " on " + server,
-                  () -> daemon.delete("/volumes/" + name));
-            }
-          }
-        });
+    daemons.forEach((server, daemon) -> {
+      // Only the local driver is asked: Docker would wait for the one that was just removed.
+      for (DockerVolume volume :
+          new DockerApi(daemon).volumes(Daemon.filter("driver", "local")).volumes()) {
+        String name = volume.name();
+        if (name.matches(Deployment.STACK + "_data-" + Deployment.NUMBER)) {
+          progress.change(
+              "delete the volume " + name + " on " + server,
+              () -> daemon.delete("/volumes/" + name));
+        }
+      }
+    });
     List<String> secrets =
         Secrets.KINDS.stream()
             .flatMap(kind -> Secrets.of(kind, deployment.secrets()).stream())
             .toList();
-    secrets.forEach(
-        name ->
-            progress.change(
-                "delete the secret " + name, () -> session.manager().delete("/secrets/" + name)));
+    secrets.forEach(name ->
+        progress.change(
+            "delete the secret " + name, () -> session.manager().delete("/secrets/" + name)));
     SwarmSetup setup = new SwarmSetup(session);
     deployment.servers().stream()
         .filter(server -> server.label(Deployment.LABEL).matches(Deployment.NUMBER))

@@ -98,10 +98,9 @@ public final class ServerReplacement {
           Members.find(status, number).filter(MemberStatus::getIsReachable).isPresent();
       if (isPlaced && !isWaiting && !isReachable) {
         DataDirectory.of(deployment.node(number))
-            .ifPresent(
-                directory ->
-                    new DataDisk(session, server, Image.of(deployment.node(number)), directory)
-                        .create());
+            .ifPresent(directory ->
+                new DataDisk(session, server, Image.of(deployment.node(number)), directory)
+                    .create());
         // Its list of the other members is stale if they were replaced.
         reconfigure(deployment, server, hosts, null).run();
       } else if (!isPlaced) {
@@ -206,10 +205,9 @@ public final class ServerReplacement {
 
   static String initialMembers(List<String> hosts) {
     return Deployment.NUMBERS.stream()
-        .map(
-            each ->
-                "%1$s=%2$s:2380/%2$s:2381/%2$s:2379"
-                    .formatted(Deployment.memberName(each), hosts.get(each - 1)))
+        .map(each ->
+            "%1$s=%2$s:2380/%2$s:2381/%2$s:2379"
+                .formatted(Deployment.memberName(each), hosts.get(each - 1)))
         .collect(Collectors.joining(","));
   }
 

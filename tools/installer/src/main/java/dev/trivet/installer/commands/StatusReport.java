@@ -141,12 +141,11 @@ public record StatusReport(
             .min(Comparator.naturalOrder());
     expiry
         .filter(end -> end.isBefore(Instant.now().plus(EXPIRY_WARNING)))
-        .ifPresent(
-            end ->
-                problems.add(
-                    "the nodes' certificate is valid only until "
-                        + end
-                        + "; run 'trivet swarm rotate-certs'"));
+        .ifPresent(end ->
+            problems.add(
+                "the nodes' certificate is valid only until "
+                    + end
+                    + "; run 'trivet swarm rotate-certs'"));
     return new StatusReport(
         nodes,
         drivers(session, deployment, problems),
@@ -231,17 +230,16 @@ public record StatusReport(
     }
     new Drivers(session)
         .states()
-        .forEach(
-            (server, state) -> {
-              drivers.put(server.toString(), state);
-              if (state.startsWith(ServerCheck.UNKNOWN)) {
-                problems.add("the state of the volume driver on " + server + " is " + state);
-              } else if (state.contains("No such image")) {
-                problems.add(server + " does not have the image; 'trivet swarm install' copies it");
-              } else if (!Drivers.isServing(state)) {
-                problems.add("the volume driver on " + server + " is not ready");
-              }
-            });
+        .forEach((server, state) -> {
+          drivers.put(server.toString(), state);
+          if (state.startsWith(ServerCheck.UNKNOWN)) {
+            problems.add("the state of the volume driver on " + server + " is " + state);
+          } else if (state.contains("No such image")) {
+            problems.add(server + " does not have the image; 'trivet swarm install' copies it");
+          } else if (!Drivers.isServing(state)) {
+            problems.add("the volume driver on " + server + " is not ready");
+          }
+        });
     return drivers;
   }
 }

@@ -38,10 +38,9 @@ public final class Literals {
   public boolean hasEntry(String[] setting, String key, String value) {
     return documents.stream()
         .map(document -> document.at(setting))
-        .anyMatch(
-            written ->
-                (written.has(key) && written.text(key).equals(escape(value)))
-                    || written.texts().contains(key + "=" + escape(value)));
+        .anyMatch(written ->
+            (written.has(key) && written.text(key).equals(escape(value)))
+                || written.texts().contains(key + "=" + escape(value)));
   }
 
   /**

@@ -121,9 +121,8 @@ public final class YamlText {
       case JsonObject object -> {
         List<NodeTuple> fields =
             object.entrySet().stream()
-                .map(
-                    each ->
-                        new NodeTuple(text(each.getKey()), write(each.getKey(), each.getValue())))
+                .map(each ->
+                    new NodeTuple(text(each.getKey()), write(each.getKey(), each.getValue())))
                 .toList();
         yield new MappingNode(Tag.MAP, fields, styleOf(object, object.asMap().values()));
       }

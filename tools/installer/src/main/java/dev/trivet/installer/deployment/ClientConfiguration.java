@@ -84,10 +84,9 @@ public final class ClientConfiguration {
 
   static String exports(Map<String, String> variables) {
     return variables.entrySet().stream()
-        .map(
-            variable ->
-                "export %s='%s'\n"
-                    .formatted(variable.getKey(), variable.getValue().replace("'", "'\\''")))
+        .map(variable ->
+            "export %s='%s'\n"
+                .formatted(variable.getKey(), variable.getValue().replace("'", "'\\''")))
         .collect(Collectors.joining());
   }
 

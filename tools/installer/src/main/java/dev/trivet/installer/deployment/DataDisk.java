@@ -21,17 +21,16 @@ public record DataDisk(SwarmSession session, Server server, Image image, DataDir
     List<String> output =
         onMountedDisk(
             """
-        if [ ! -e $name ]; then echo ABSENT; exit; fi
-        files=$(ls -A $name)
-        if [ -z "$files" ]; then echo EMPTY; else echo USED; fi
-        """);
+            if [ ! -e $name ]; then echo ABSENT; exit; fi
+            files=$(ls -A $name)
+            if [ -z "$files" ]; then echo EMPTY; else echo USED; fi
+            """);
     return Stream.of(Content.values())
         .filter(content -> output.contains(content.name()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                ErrorCode.DOCKER_FAILED.exception(
-                    "the check of %s did not finish: %s".formatted(this, output)));
+        .orElseThrow(() ->
+            ErrorCode.DOCKER_FAILED.exception(
+                "the check of %s did not finish: %s".formatted(this, output)));
   }
 
   /** A new node must not start on another cluster's data. */
@@ -59,10 +58,10 @@ public record DataDisk(SwarmSession session, Server server, Image image, DataDir
     script(
             Map.of("/from", source, "/disk", directory.disk()),
             """
-        needed=$($b du -sm /from 2>/dev/null | $b cut -f1)
-        free=$($b df -Pm /disk | $b awk 'NR == 2 {print $4}')
-        [ "$free" -gt "$needed" ] || { echo "the data takes $needed MiB, but the disk has $free MiB free"; exit 1; }
-        """)
+            needed=$($b du -sm /from 2>/dev/null | $b cut -f1)
+            free=$($b df -Pm /disk | $b awk 'NR == 2 {print $4}')
+            [ "$free" -gt "$needed" ] || { echo "the data takes $needed MiB, but the disk has $free MiB free"; exit 1; }
+            """)
         .runWithoutTimeout(session, server, image, "the data is measured");
   }
 
@@ -80,18 +79,18 @@ public record DataDisk(SwarmSession session, Server server, Image image, DataDir
         script(
                 Map.of("/from", source, "/disk", directory.disk()),
                 """
-        copy=/disk/%s
-        make_copy() {
-          [ -n "$($b ls -A /from)" ] || { echo "the source is empty"; return 1; }
-          $b rm -rf /disk/$name.partial-* && $b cp -a /from $copy && $b chmod 700 $copy && $b sync -f $copy
-        }
-        if make_copy >/dev/shm/errors 2>&1; then
-          echo copied
-        else
-          $b head -n 1 /dev/shm/errors
-          $b rm -rf $copy || true
-        fi
-        """
+                copy=/disk/%s
+                make_copy() {
+                  [ -n "$($b ls -A /from)" ] || { echo "the source is empty"; return 1; }
+                  $b rm -rf /disk/$name.partial-* && $b cp -a /from $copy && $b chmod 700 $copy && $b sync -f $copy
+                }
+                if make_copy >/dev/shm/errors 2>&1; then
+                  echo copied
+                else
+                  $b head -n 1 /dev/shm/errors
+                  $b rm -rf $copy || true
+                fi
+                """
                     .formatted(copy))
             .runWithoutTimeout(session, server, image, "the data is copied");
     if (!output.contains("copied")) {

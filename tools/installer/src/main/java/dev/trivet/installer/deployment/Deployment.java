@@ -72,12 +72,11 @@ public record Deployment(
         swarm.services().stream().collect(Collectors.toMap(Service::name, service -> service));
     Map<Integer, Service> nodes = new TreeMap<>();
     String prefix = STACK + "_node-";
-    services.forEach(
-        (name, service) -> {
-          if (name.matches(prefix + NUMBER)) {
-            nodes.put(Integer.parseInt(name.substring(prefix.length())), service);
-          }
-        });
+    services.forEach((name, service) -> {
+      if (name.matches(prefix + NUMBER)) {
+        nodes.put(Integer.parseInt(name.substring(prefix.length())), service);
+      }
+    });
     return new Deployment(swarm.nodes(), nodes, services.get(AGENT), swarm.secrets().keySet());
   }
 

@@ -17,14 +17,13 @@ public final class FetchStatus {
   }
 
   public void observe(ClusterStatusResponse status) {
-    byNode.forEach(
-        (number, progress) ->
-            Members.find(status, number)
-                .filter(MemberStatus::getIsReachable)
-                .map(MemberStatus::getMissingExtents)
-                // A node that is still comparing its tables with its disk reports at least 1.
-                .filter(missing -> missing > 1)
-                .ifPresent(missing -> hasAdvanced |= progress.advances(missing)));
+    byNode.forEach((number, progress) ->
+        Members.find(status, number)
+            .filter(MemberStatus::getIsReachable)
+            .map(MemberStatus::getMissingExtents)
+            // A node that is still comparing its tables with its disk reports at least 1.
+            .filter(missing -> missing > 1)
+            .ifPresent(missing -> hasAdvanced |= progress.advances(missing)));
   }
 
   /** Whether a node has advanced since the last call. */

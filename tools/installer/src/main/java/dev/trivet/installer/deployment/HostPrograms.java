@@ -26,12 +26,12 @@ public final class HostPrograms {
       new HostScript(
           PRELUDE
               + """
-      if [ -e /host/trivet ] || [ -L /host/trivet ]; then
-        $b grep -qs "^# Installed by 'trivet swarm'" /host/trivet ||
-          { echo "/usr/local/bin/trivet is another program, and stays"; exit 1; }
-      fi
-      copy trivet /host
-      """,
+              if [ -e /host/trivet ] || [ -L /host/trivet ]; then
+                $b grep -qs "^# Installed by 'trivet swarm'" /host/trivet ||
+                  { echo "/usr/local/bin/trivet is another program, and stays"; exit 1; }
+              fi
+              copy trivet /host
+              """,
           Map.of("/host", "/usr/local/bin"),
           List.of());
 
@@ -98,12 +98,11 @@ public final class HostPrograms {
     }
     swarm.stream()
         .filter(other -> servers.stream().noneMatch(server -> Placement.isSame(server, other)))
-        .forEach(
-            other ->
-                progress.say(
-                    "warning: the firewall of "
-                        + other
-                        + " was not set up or updated; run 'trivet swarm install' once it is ready"));
+        .forEach(other ->
+            progress.say(
+                "warning: the firewall of "
+                    + other
+                    + " was not set up or updated; run 'trivet swarm install' once it is ready"));
   }
 
   /**
@@ -153,9 +152,9 @@ public final class HostPrograms {
     HostScript script =
         firewallScript(
             """
-        [ -e /host/etc/trivet/firewall.state ] || exit 0
-        closes_ports || ! $b grep -q '^port ' /host/etc/trivet/firewall.state || exit 0
-        """,
+            [ -e /host/etc/trivet/firewall.state ] || exit 0
+            closes_ports || ! $b grep -q '^port ' /host/etc/trivet/firewall.state || exit 0
+            """,
             "update");
     for (Server server : servers) {
       try {
@@ -173,11 +172,11 @@ public final class HostPrograms {
     return new HostScript(
         PRELUDE
             + """
-        closes_ports() { $b grep -qs close-ports /opt/trivet/deploy/host/trivet-firewall; }
-        %s
-        copy trivet-firewall /host/usr/local/sbin
-        $b chroot /host /usr/local/sbin/trivet-firewall %s
-        """
+            closes_ports() { $b grep -qs close-ports /opt/trivet/deploy/host/trivet-firewall; }
+            %s
+            copy trivet-firewall /host/usr/local/sbin
+            $b chroot /host /usr/local/sbin/trivet-firewall %s
+            """
                 .formatted(preconditions, arguments),
         Map.of("/host", "/"),
         List.of("CAP_NET_ADMIN"),

@@ -152,15 +152,14 @@ public record HostScript(
 
   private List<Map<String, String>> binds() {
     return mounts.entrySet().stream()
-        .map(
-            mount ->
-                Map.of(
-                    "Type",
-                    mount.getValue().startsWith("/") ? "bind" : "volume",
-                    "Source",
-                    mount.getValue(),
-                    "Target",
-                    mount.getKey()))
+        .map(mount ->
+            Map.of(
+                "Type",
+                mount.getValue().startsWith("/") ? "bind" : "volume",
+                "Source",
+                mount.getValue(),
+                "Target",
+                mount.getKey()))
         .toList();
   }
 

@@ -143,11 +143,10 @@ public record Image(String name, String reference) {
    */
   public String orAnyOn(Daemon daemon) {
     return nameOn(daemon)
-        .or(
-            () ->
-                Optional.of(ownImage(daemon))
-                    .filter(own -> !isInRegistry() && daemon.hasImage(own))
-                    .map(own -> idOf(daemon, own)))
+        .or(() ->
+            Optional.of(ownImage(daemon))
+                .filter(own -> !isInRegistry() && daemon.hasImage(own))
+                .map(own -> idOf(daemon, own)))
         .orElse(reference);
   }
 

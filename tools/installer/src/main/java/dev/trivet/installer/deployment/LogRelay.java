@@ -96,20 +96,20 @@ final class LogRelay implements AutoCloseable {
    */
   private static String senderScript(Task task, int lines) {
     return """
-      b=/bin/busybox
-      host_docker() {
-        $b timeout 30 $b chroot /host /usr/bin/env PATH=/usr/local/bin:/usr/bin:/bin \\
-          docker -H unix:///var/run/docker.sock "$@"
-      }
-      container=%s
-      if %b && ! host_docker container inspect "$container" >/dev/null 2>&1; then
-        newest=$(host_docker ps -aq -f status=exited -f label=com.docker.swarm.service.id=%s | $b head -n 1)
-        container=${newest:-$container}
-      fi
-      host_docker logs --tail %d "$container" >/dev/shm/log 2>&1
-      printf '\\nexit %%s\\n' $? >>/dev/shm/log
-      $b timeout 300 $b nc -ll -p %s -e $b cat /dev/shm/log
-      """
+    b=/bin/busybox
+    host_docker() {
+      $b timeout 30 $b chroot /host /usr/bin/env PATH=/usr/local/bin:/usr/bin:/bin \\
+        docker -H unix:///var/run/docker.sock "$@"
+    }
+    container=%s
+    if %b && ! host_docker container inspect "$container" >/dev/null 2>&1; then
+      newest=$(host_docker ps -aq -f status=exited -f label=com.docker.swarm.service.id=%s | $b head -n 1)
+      container=${newest:-$container}
+    fi
+    host_docker logs --tail %d "$container" >/dev/shm/log 2>&1
+    printf '\\nexit %%s\\n' $? >>/dev/shm/log
+    $b timeout 300 $b nc -ll -p %s -e $b cat /dev/shm/log
+    """
         .formatted(
             HostScript.quote(task.containerId()),
             task.hasEnded(),

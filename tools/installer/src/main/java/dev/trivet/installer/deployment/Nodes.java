@@ -130,11 +130,8 @@ public final class Nodes {
     ClusterStatusResponse status = cluster.status();
     return all().stream()
         .sorted(
-            Comparator.comparing(
-                    (Integer number) ->
-                        Members.find(status, number)
-                            .filter(MemberStatus::getIsReachable)
-                            .isPresent())
+            Comparator.comparing((Integer number) ->
+                    Members.find(status, number).filter(MemberStatus::getIsReachable).isPresent())
                 .thenComparing(number -> Deployment.memberName(number).equals(status.getLeader())))
         .toList();
   }

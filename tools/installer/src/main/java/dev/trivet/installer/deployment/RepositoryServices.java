@@ -96,11 +96,10 @@ public final class RepositoryServices {
     Map<String, String> ids = swarm.secrets();
     List<String> arguments = new ArrayList<>(command);
     List<Json> mounts = new ArrayList<>();
-    secrets.forEach(
-        (option, name) -> {
-          arguments.add("--" + option + "=/run/secrets/" + option);
-          mounts.add(SecretReader.reference(ids.getOrDefault(name, ""), name, option));
-        });
+    secrets.forEach((option, name) -> {
+      arguments.add("--" + option + "=/run/secrets/" + option);
+      mounts.add(SecretReader.reference(ids.getOrDefault(name, ""), name, option));
+    });
     Consumer<ServiceEditor> configure =
         service -> {
           service.setArguments(arguments);
@@ -144,12 +143,11 @@ public final class RepositoryServices {
   private Map<String, String> store(Kind kind, Map<String, String> files) {
     String version = "%012x".formatted(new SecureRandom().nextLong(1L << 48));
     Map<String, String> names = new TreeMap<>();
-    files.forEach(
-        (option, content) -> {
-          String name = kind.serviceName + "." + option + "." + version;
-          changes.accept("create the secret " + name, () -> swarm.createSecret(name, content));
-          names.put(option, name);
-        });
+    files.forEach((option, content) -> {
+      String name = kind.serviceName + "." + option + "." + version;
+      changes.accept("create the secret " + name, () -> swarm.createSecret(name, content));
+      names.put(option, name);
+    });
     return names;
   }
 

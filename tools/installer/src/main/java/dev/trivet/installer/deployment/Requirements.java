@@ -107,15 +107,14 @@ final class Requirements {
     Stream.of(nodePorts, server.node() == null ? SWARM_PORTS : List.<Integer>of())
         .flatMap(List::stream)
         .filter(facts.ports()::contains)
-        .forEach(
-            port ->
-                problems.add(
-                    "already uses port "
-                        + port
-                        + "; stop the process that 'ss -ltnp' shows there"
-                        + (!nodePorts.isEmpty() && nodePorts.getLast().equals(port)
-                            ? ", or install with another --s3-port"
-                            : "")));
+        .forEach(port ->
+            problems.add(
+                "already uses port "
+                    + port
+                    + "; stop the process that 'ss -ltnp' shows there"
+                    + (!nodePorts.isEmpty() && nodePorts.getLast().equals(port)
+                        ? ", or install with another --s3-port"
+                        : "")));
     return problems;
   }
 

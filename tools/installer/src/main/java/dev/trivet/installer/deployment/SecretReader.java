@@ -32,9 +32,8 @@ public final class SecretReader {
       SwarmSession session, String image, Collection<String> names) {
     Map<String, ByteString> contents = new HashMap<>();
     readWith("base64", session, image, names)
-        .forEach(
-            (name, text) ->
-                contents.put(name, ByteString.copyFrom(Base64.getMimeDecoder().decode(text))));
+        .forEach((name, text) ->
+            contents.put(name, ByteString.copyFrom(Base64.getMimeDecoder().decode(text))));
     return contents;
   }
 

@@ -41,21 +41,21 @@ public record ServerCheck(String firewall, String encryption) {
   private static final String SCRIPT =
       IS_ENCRYPTED
           + """
-      b=/bin/busybox
-      firewall=/usr/local/sbin/trivet-firewall
-      if [ ! -e /host/etc/trivet/firewall.state ]; then
-        echo "firewall off"
-      elif $b grep -qs 'trivet-firewall check' /host$firewall; then
-        result=$($b chroot /host $firewall check 2>&1 | $b tail -n 1)
-        echo "firewall ${result#trivet-firewall: }"
-      else
-        echo "firewall it is too old to check or restore its rules; run 'trivet swarm upgrade'"
-      fi
-      number=$(%s 2>/dev/null) || exit 0
-      device=/sys/dev/block/$(((number >> 8) & 0xfff)):$(((number & 0xff) | ((number >> 12) & 0xfff00)))
-      [ -d $device ] || exit 0
-      if is_encrypted $device; then echo "encryption yes"; else echo "encryption no"; fi
-      """;
+          b=/bin/busybox
+          firewall=/usr/local/sbin/trivet-firewall
+          if [ ! -e /host/etc/trivet/firewall.state ]; then
+            echo "firewall off"
+          elif $b grep -qs 'trivet-firewall check' /host$firewall; then
+            result=$($b chroot /host $firewall check 2>&1 | $b tail -n 1)
+            echo "firewall ${result#trivet-firewall: }"
+          else
+            echo "firewall it is too old to check or restore its rules; run 'trivet swarm upgrade'"
+          fi
+          number=$(%s 2>/dev/null) || exit 0
+          device=/sys/dev/block/$(((number >> 8) & 0xfff)):$(((number & 0xff) | ((number >> 12) & 0xfff00)))
+          [ -d $device ] || exit 0
+          if is_encrypted $device; then echo "encryption yes"; else echo "encryption no"; fi
+          """;
 
   /** Never uses ssh unless the session already does, and reports a failure as unknown. */
   public static ServerCheck of(SwarmSession session, Deployment deployment, SwarmNode node) {
@@ -122,12 +122,11 @@ public record ServerCheck(String firewall, String encryption) {
     boolean isAnyOn = firewalls.containsValue(ON);
     return firewalls.entrySet().stream()
         .filter(each -> !each.getValue().equals(ON) && (isAnyOn || !isPartial(each.getValue())))
-        .map(
-            each ->
-                isPartial(each.getValue())
-                    ? each.getKey()
-                        + " has no firewall, but other servers do; run 'trivet swarm install --firewall'"
-                    : "the firewall of " + each.getKey() + ": " + each.getValue())
+        .map(each ->
+            isPartial(each.getValue())
+                ? each.getKey()
+                    + " has no firewall, but other servers do; run 'trivet swarm install --firewall'"
+                : "the firewall of " + each.getKey() + ": " + each.getValue())
         .toList();
   }
 

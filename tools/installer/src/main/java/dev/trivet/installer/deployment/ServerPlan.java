@@ -84,11 +84,10 @@ public final class ServerPlan {
     return names.stream()
         .filter(own::contains)
         .findFirst()
-        .orElseThrow(
-            () ->
-                ErrorCode.CHECK_FAILED.exception(
-                    "none of the addresses is this server's, which has %s; run the command on one of the servers, or set DOCKER_HOST=ssh://SERVER"
-                        .formatted(String.join(", ", new TreeSet<>(own)))));
+        .orElseThrow(() ->
+            ErrorCode.CHECK_FAILED.exception(
+                "none of the addresses is this server's, which has %s; run the command on one of the servers, or set DOCKER_HOST=ssh://SERVER"
+                    .formatted(String.join(", ", new TreeSet<>(own)))));
   }
 
   private static boolean contains(List<Server> servers, Server server) {

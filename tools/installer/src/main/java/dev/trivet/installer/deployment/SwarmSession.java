@@ -226,9 +226,8 @@ public final class SwarmSession implements AutoCloseable {
   private Optional<DaemonAddress> named(Server server) {
     SwarmNode node = server.node();
     return Optional.ofNullable(options.daemons().get(server.address()))
-        .or(
-            () ->
-                Optional.ofNullable(node == null ? null : options.daemons().get(node.hostname())));
+        .or(() ->
+            Optional.ofNullable(node == null ? null : options.daemons().get(node.hostname())));
   }
 
   @Override

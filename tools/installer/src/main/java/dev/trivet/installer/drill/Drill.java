@@ -101,10 +101,9 @@ public final class Drill {
     return session.swarm().services().stream()
         .filter(each -> each.name().equals(request.service().strip()))
         .findFirst()
-        .orElseThrow(
-            () ->
-                ErrorCode.INVALID_ARGUMENT.exception(
-                    "there is no service '" + request.service() + "'; see 'docker service ls'"));
+        .orElseThrow(() ->
+            ErrorCode.INVALID_ARGUMENT.exception(
+                "there is no service '" + request.service() + "'; see 'docker service ls'"));
   }
 
   /** Begins and ends with the server that runs the service. */

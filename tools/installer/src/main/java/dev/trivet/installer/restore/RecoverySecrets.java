@@ -60,10 +60,8 @@ public final class RecoverySecrets {
     List<String> own = new ArrayList<>(secretsByOption.values());
     own.addAll(List.of(clusterSecretName(), ca));
     Map<String, ByteString> contents = read(own);
-    secretsByOption.forEach(
-        (option, name) ->
-            file.putBackupFiles(
-                option, contents.getOrDefault(name, ByteString.EMPTY).toStringUtf8()));
+    secretsByOption.forEach((option, name) ->
+        file.putBackupFiles(option, contents.getOrDefault(name, ByteString.EMPTY).toStringUtf8()));
     return file.setClusterSecret(contents.getOrDefault(clusterSecretName(), ByteString.EMPTY))
         .setCa(contents.getOrDefault(ca, ByteString.EMPTY).toStringUtf8());
   }
@@ -83,16 +81,15 @@ public final class RecoverySecrets {
     Set<String> existing = new TreeSet<>(session.swarm().secrets().keySet());
     backup.getSecretsList().forEach(secret -> existing.add(secret.getName()));
     file.getSwarmSecretsMap()
-        .forEach(
-            (name, content) -> {
-              if (!existing.contains(name)) {
-                session
-                    .progress()
-                    .change(
-                        "create the secret " + name,
-                        () -> session.swarm().createSecret(name, content.toByteArray()));
-              }
-            });
+        .forEach((name, content) -> {
+          if (!existing.contains(name)) {
+            session
+                .progress()
+                .change(
+                    "create the secret " + name,
+                    () -> session.swarm().createSecret(name, content.toByteArray()));
+          }
+        });
   }
 
   private String clusterSecretName() {

@@ -43,10 +43,9 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     // A volume that was removed is known only from the user, or from an interrupted restore.
     Set<String> known = new TreeSet<>(existing);
     known.addAll(wanted);
-    services.forEach(
-        service ->
-            ServiceSuspension.checkpointOf(service)
-                .ifPresent(checkpoint -> known.addAll(checkpoint.fields("volumes").keySet())));
+    services.forEach(service ->
+        ServiceSuspension.checkpointOf(service)
+            .ifPresent(checkpoint -> known.addAll(checkpoint.fields("volumes").keySet())));
     List<Service> named = named(services, target);
     SortedSet<String> volumes = new TreeSet<>();
     named.forEach(service -> volumes.addAll(volumesOf(service.spec(), known)));
@@ -117,11 +116,10 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     }
     String pattern =
         Stream.of(name.split("\\{\\{ *\\.Task\\.Slot *}}", -1))
-            .map(
-                part ->
-                    Stream.of(part.split("\\{\\{.*?}}", -1))
-                        .map(Pattern::quote)
-                        .collect(Collectors.joining(".+")))
+            .map(part ->
+                Stream.of(part.split("\\{\\{.*?}}", -1))
+                    .map(Pattern::quote)
+                    .collect(Collectors.joining(".+")))
             .collect(Collectors.joining("\\d+"));
     return known.stream()
         .filter(volume -> volume.matches(pattern) && !VolumeReplacement.isTemporary(volume))

@@ -227,11 +227,10 @@ public final class ServiceRestore {
     VolumeRecord removed =
         volume
             .lastInTrash()
-            .orElseThrow(
-                () ->
-                    ErrorCode.VOLUME_NOT_FOUND.exception(
-                        "the trash has no earlier state of %s; see 'trivet volume ls --trash'%s"
-                            .formatted(volume.name(), otherVolumes())));
+            .orElseThrow(() ->
+                ErrorCode.VOLUME_NOT_FOUND.exception(
+                    "the trash has no earlier state of %s; see 'trivet volume ls --trash'%s"
+                        .formatted(volume.name(), otherVolumes())));
     progress.say(
         "the trash has %s as of %s"
             .formatted(
@@ -287,13 +286,9 @@ public final class ServiceRestore {
     for (Service service : users) {
       swarm.tasks(service).stream()
           .filter(task -> up.contains(task.nodeId()))
-          .filter(
-              task ->
-                  task.isIn(
-                      Task.State.PREPARING,
-                      Task.State.READY,
-                      Task.State.STARTING,
-                      Task.State.RUNNING))
+          .filter(task ->
+              task.isIn(
+                  Task.State.PREPARING, Task.State.READY, Task.State.STARTING, Task.State.RUNNING))
           .forEach(task -> remaining.add("a task of " + service.name() + " is " + task.state()));
     }
     volumes.forEach(volume -> remaining.addAll(volume.mounts()));

@@ -59,20 +59,18 @@ public final class SwarmSecrets {
       // A driver keeps the content of its secrets.
       List<String> unread =
           specs.entrySet().stream()
-              .filter(
-                  secret ->
-                      !secret.getValue().has("Driver")
-                          && !contents.containsKey(ids.get(secret.getKey())))
+              .filter(secret ->
+                  !secret.getValue().has("Driver")
+                      && !contents.containsKey(ids.get(secret.getKey())))
               .map(Map.Entry::getKey)
               .toList();
       if (!unread.isEmpty()) {
         String image = Image.of(Deployment.require(session).anyNode()).orAnyOn(session.manager());
         SecretReader.readBytes(session, image, unread)
-            .forEach(
-                (name, bytes) ->
-                    contents.put(
-                        requireNonNull(ids.get(name)),
-                        Base64.getEncoder().encodeToString(bytes.toByteArray())));
+            .forEach((name, bytes) ->
+                contents.put(
+                    requireNonNull(ids.get(name)),
+                    Base64.getEncoder().encodeToString(bytes.toByteArray())));
       }
       return withContents(specs, ids);
     }

@@ -90,21 +90,19 @@ final class VolumeReplacement {
   void stageFromTrash(long id, String staged) {
     undelete(
         inTrash(volume -> volume.getId() == id)
-            .orElseThrow(
-                () ->
-                    ErrorCode.VOLUME_NOT_FOUND.exception(
-                        "the earlier state of " + name + " has left the trash")),
+            .orElseThrow(() ->
+                ErrorCode.VOLUME_NOT_FOUND.exception(
+                    "the earlier state of " + name + " has left the trash")),
         staged);
   }
 
   /** Only a volume in the trash can get another name. */
   void swapIn(String staged) {
     present()
-        .ifPresent(
-            present -> {
-              var _ = volumes.update(settings(present, volumes.get(staged)));
-              volumes.delete(name);
-            });
+        .ifPresent(present -> {
+          var _ = volumes.update(settings(present, volumes.get(staged)));
+          volumes.delete(name);
+        });
     VolumeRecord replacement = volumes.get(staged);
     volumes.delete(staged);
     undelete(replacement, name);

@@ -40,31 +40,29 @@ final class ServiceConverter {
             .toList());
     service
         .fields()
-        .forEach(
-            (key, value) -> {
-              switch (key) {
-                case "image" -> {
-                  container.put("Image", value);
-                  spec.child("Labels").put(Service.IMAGE_LABEL, value);
-                }
-                case "entrypoint" -> container.put("Command", value.texts());
-                case "command" -> container.put("Args", value.texts());
-                case "environment" -> container.put("Env", environment(value));
-                case "secrets" -> container.put("Secrets", files("Secret", key, value));
-                case "configs" -> container.put("Configs", files("Config", key, value));
-                case "volumes" ->
-                    container.put("Mounts", value.texts().stream().map(this::mount).toList());
-                case "healthcheck" -> container.put("Healthcheck", healthCheck(value));
-                case "stop_grace_period" -> container.put("StopGracePeriod", nanos(value));
-                case "logging" ->
-                    task.put("LogDriver", rename(value, "driver=Name", "options=Options"));
-                case "ports" -> spec.child("EndpointSpec").put("Ports", ports(value));
-                case "deploy" ->
-                    value.fields().forEach((part, setting) -> deploy(spec, part, setting));
-                case "networks" -> {}
-                default -> throw unsupported(key);
-              }
-            });
+        .forEach((key, value) -> {
+          switch (key) {
+            case "image" -> {
+              container.put("Image", value);
+              spec.child("Labels").put(Service.IMAGE_LABEL, value);
+            }
+            case "entrypoint" -> container.put("Command", value.texts());
+            case "command" -> container.put("Args", value.texts());
+            case "environment" -> container.put("Env", environment(value));
+            case "secrets" -> container.put("Secrets", files("Secret", key, value));
+            case "configs" -> container.put("Configs", files("Config", key, value));
+            case "volumes" ->
+                container.put("Mounts", value.texts().stream().map(this::mount).toList());
+            case "healthcheck" -> container.put("Healthcheck", healthCheck(value));
+            case "stop_grace_period" -> container.put("StopGracePeriod", nanos(value));
+            case "logging" ->
+                task.put("LogDriver", rename(value, "driver=Name", "options=Options"));
+            case "ports" -> spec.child("EndpointSpec").put("Ports", ports(value));
+            case "deploy" -> value.fields().forEach((part, setting) -> deploy(spec, part, setting));
+            case "networks" -> {}
+            default -> throw unsupported(key);
+          }
+        });
     return spec;
   }
 
@@ -126,9 +124,8 @@ final class ServiceConverter {
 
   private static List<Json> ports(Json value) {
     return value.list().stream()
-        .map(
-            port ->
-                rename(port, "target=TargetPort", "published=PublishedPort", "mode=PublishMode"))
+        .map(port ->
+            rename(port, "target=TargetPort", "published=PublishedPort", "mode=PublishMode"))
         // A variable's value is text.
         .map(port -> port.put("PublishedPort", port.number("PublishedPort")))
         .sorted(Comparator.comparingLong(port -> port.number("PublishedPort")))
@@ -178,21 +175,20 @@ final class ServiceConverter {
     Json renamed = Json.object();
     object
         .fields()
-        .forEach(
-            (key, value) -> {
-              String rule =
-                  Stream.of(rules)
-                      .filter(each -> each.startsWith(key + "="))
-                      .findFirst()
-                      .orElseThrow(() -> unsupported(key));
-              renamed.put(
-                  rule.substring(key.length() + 1),
-                  switch (key) {
-                    case "delay", "monitor", "interval", "timeout", "start_period" -> nanos(value);
-                    case "memory" -> ByteSize.parse(value.text());
-                    default -> value;
-                  });
-            });
+        .forEach((key, value) -> {
+          String rule =
+              Stream.of(rules)
+                  .filter(each -> each.startsWith(key + "="))
+                  .findFirst()
+                  .orElseThrow(() -> unsupported(key));
+          renamed.put(
+              rule.substring(key.length() + 1),
+              switch (key) {
+                case "delay", "monitor", "interval", "timeout", "start_period" -> nanos(value);
+                case "memory" -> ByteSize.parse(value.text());
+                default -> value;
+              });
+        });
     return renamed;
   }
 

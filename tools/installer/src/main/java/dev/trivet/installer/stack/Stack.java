@@ -27,14 +27,13 @@ public final class Stack {
     Set<String> used = new TreeSet<>();
     compose.fields("services").values().forEach(service -> used.addAll(networksOf(service)));
     return used.stream()
-        .map(
-            network ->
-                Json.object()
-                    .put("Name", scoped(network))
-                    .put("Driver", "overlay")
-                    .put("Options", compose.fields("networks", network, "driver_opts"))
-                    .put("CheckDuplicate", true)
-                    .put("Labels", labels()))
+        .map(network ->
+            Json.object()
+                .put("Name", scoped(network))
+                .put("Driver", "overlay")
+                .put("Options", compose.fields("networks", network, "driver_opts"))
+                .put("CheckDuplicate", true)
+                .put("Labels", labels()))
         .toList();
   }
 

@@ -192,11 +192,9 @@ final class PlannerTest {
   @Test
   void onlyAnImageFromItsOwnRepositoryIsNamedByItsDigest() {
     Map.of("pulled:1", "pulled", "built", "built", "renamed", "other")
-        .forEach(
-            (name, repository) ->
-                images.put(
-                    name,
-                    yaml("{Id: '%s', RepoDigests: ['%s@sha256:1']}".formatted(ID, repository))));
+        .forEach((name, repository) ->
+            images.put(
+                name, yaml("{Id: '%s', RepoDigests: ['%s@sha256:1']}".formatted(ID, repository))));
 
     Plan plan =
         plan(

@@ -95,10 +95,9 @@ final class NodeAdditionTest {
 
     assertThatThrownBy(() -> NodeAddition.numberFor(second, deployment, STATUS))
         .hasMessageContaining("is the server of n2");
-    assertThatThrownBy(
-            () ->
-                NodeAddition.numberFor(
-                    second, deployment, STATUS.toBuilder().setFeatureLevel(8).build()))
+    assertThatThrownBy(() ->
+            NodeAddition.numberFor(
+                second, deployment, STATUS.toBuilder().setFeatureLevel(8).build()))
         .hasMessageContaining("needs level 9");
   }
 

@@ -28,10 +28,9 @@ final class FetchStatusTest {
           return List.of("it lacks " + member.getMissingExtents());
         };
 
-    assertThatThrownBy(
-            () ->
-                new Steps(_ -> {}, Duration.ZERO, false)
-                    .await("n2 has joined", obstacles, fetches::takeProgress))
+    assertThatThrownBy(() ->
+            new Steps(_ -> {}, Duration.ZERO, false)
+                .await("n2 has joined", obstacles, fetches::takeProgress))
         .hasMessageEndingWith("it lacks 200");
     assertThat(reports).containsExactly(0);
   }

@@ -28,11 +28,10 @@ final class PlacementTest {
   void aServerUnderTwoAddressesCountsOnce() {
     SwarmNode first = node(1, "ready", "");
 
-    assertThatThrownBy(
-            () ->
-                Placement.choose(
-                    swarmOf(first, node(2, "ready", ""), node(3, "down", "")),
-                    List.of(new Server("192.168.0.1", first))))
+    assertThatThrownBy(() ->
+            Placement.choose(
+                swarmOf(first, node(2, "ready", ""), node(3, "down", "")),
+                List.of(new Server("192.168.0.1", first))))
         .hasMessageContaining("there are only s1 (192.168.0.1) and s2 (10.0.0.2);");
   }
 

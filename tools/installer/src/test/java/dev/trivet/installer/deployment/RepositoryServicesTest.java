@@ -21,8 +21,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class RepositoryServicesTest {
   private static final String NODE =
       """
-    {"Spec": {"TaskTemplate": {"ContainerSpec": {"Image": "old", "Env": ["TRIVET_HOST=10.0.0.1"],
-      "Secrets": [{"File": {"Name": "ca.pem"}, "SecretName": "trivet-ca-1"}]}}}}""";
+      {"Spec": {"TaskTemplate": {"ContainerSpec": {"Image": "old", "Env": ["TRIVET_HOST=10.0.0.1"],
+        "Secrets": [{"File": {"Name": "ca.pem"}, "SecretName": "trivet-ca-1"}]}}}}\
+      """;
 
   private final FakeManager manager;
   private final SwarmSession session;

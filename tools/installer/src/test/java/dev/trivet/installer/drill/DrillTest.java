@@ -97,13 +97,12 @@ final class DrillTest {
 
   @Test
   void nothingChangesWithoutConsent() {
-    assertThatThrownBy(
-            () ->
-                drill(
-                    "",
-                    _ -> {
-                      throw new CancellationException();
-                    }))
+    assertThatThrownBy(() ->
+            drill(
+                "",
+                _ -> {
+                  throw new CancellationException();
+                }))
         .isInstanceOf(CancellationException.class);
 
     assertThat(specs).hasSize(1);

@@ -63,9 +63,8 @@ final class ShippedStacksTest {
         .flatMap(Stack::networksOf)
         .filteredOn(network -> !network.equals("host"))
         .filteredOn(network -> !stack.flag("networks", network, "external"))
-        .map(
-            network ->
-                stack.text("networks", network, "driver_opts", "com.docker.network.driver.mtu"))
+        .map(network ->
+            stack.text("networks", network, "driver_opts", "com.docker.network.driver.mtu"))
         .isSubsetOf("${TRIVET_STACK_MTU:-1500}");
   }
 

@@ -63,14 +63,13 @@ final class HedgedCall<A> {
     CompletableFuture<A> response = call.apply(limit);
     var unused = result.whenComplete((ignored, ignoredFailure) -> response.cancel(false));
     var unusedStage =
-        response.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                result.complete(value);
-              } else {
-                failed(failure);
-              }
-            });
+        response.whenComplete((value, failure) -> {
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            failed(failure);
+          }
+        });
   }
 
   /** Fails at once only on a definite error. Otherwise the other call may still succeed. */

@@ -75,16 +75,15 @@ final class IdempotentWrite<Q, A> {
     id = clientContext.numbers().take();
     Future<?> half = clientContext.later(this::askBeside, limit.toMillis() / 2);
     var unused =
-        result.whenComplete(
-            (ignored, ignoredFailure) -> {
-              if (half != null) {
-                half.cancel(false);
-              }
-              RequestId last = id;
-              if (last != null) {
-                clientContext.numbers().release(last);
-              }
-            });
+        result.whenComplete((ignored, ignoredFailure) -> {
+          if (half != null) {
+            half.cancel(false);
+          }
+          RequestId last = id;
+          if (last != null) {
+            clientContext.numbers().release(last);
+          }
+        });
     send();
     return result;
   }
@@ -111,12 +110,11 @@ final class IdempotentWrite<Q, A> {
             },
             error -> failed(number, error));
     var unused =
-        result.whenComplete(
-            (ignored, ignoredFailure) -> {
-              if (isSentTwice || result.isCancelled()) {
-                call.cancel("the response is no longer needed", null);
-              }
-            });
+        result.whenComplete((ignored, ignoredFailure) -> {
+          if (isSentTwice || result.isCancelled()) {
+            call.cancel("the response is no longer needed", null);
+          }
+        });
   }
 
   private synchronized void setSent(boolean sent) {

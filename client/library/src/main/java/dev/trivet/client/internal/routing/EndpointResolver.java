@@ -80,11 +80,10 @@ final class EndpointResolver extends NameResolver {
     lookingUp = true;
     endpoints = wanted();
     cancelNext();
-    lookups.execute(
-        () -> {
-          Map<Endpoint, List<SocketAddress>> found = lookUp();
-          context.execute(() -> tell(found));
-        });
+    lookups.execute(() -> {
+      Map<Endpoint, List<SocketAddress>> found = lookUp();
+      context.execute(() -> tell(found));
+    });
   }
 
   private Map<Endpoint, List<SocketAddress>> lookUp() {

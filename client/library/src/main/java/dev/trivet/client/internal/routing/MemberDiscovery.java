@@ -123,9 +123,8 @@ public final class MemberDiscovery {
       Set<SocketAddress> known = new HashSet<>();
       configured.forEach(endpoint -> known.addAll(resolve(endpoint)));
       listed.stream()
-          .filter(
-              member ->
-                  configured.contains(member) || !Collections.disjoint(known, resolve(member)))
+          .filter(member ->
+              configured.contains(member) || !Collections.disjoint(known, resolve(member)))
           .forEach(direct::add);
     }
     members = listed;

@@ -9,11 +9,10 @@ public final class CancelledCalls {
 
   public static void follow(CompletableFuture<?> result, ClientCall<?, ?> call) {
     var unused =
-        result.whenComplete(
-            (ignored, ignoredFailure) -> {
-              if (result.isCancelled()) {
-                call.cancel("the caller does not wait any more", null);
-              }
-            });
+        result.whenComplete((ignored, ignoredFailure) -> {
+          if (result.isCancelled()) {
+            call.cancel("the caller does not wait any more", null);
+          }
+        });
   }
 }

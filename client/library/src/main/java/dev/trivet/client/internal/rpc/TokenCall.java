@@ -83,14 +83,13 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
       token = timed;
     }
     var unused =
-        token.whenComplete(
-            (found, failure) -> {
-              if (failure == null) {
-                begin(found);
-              } else {
-                fail(Blocking.errorOf(failure));
-              }
-            });
+        token.whenComplete((found, failure) -> {
+          if (failure == null) {
+            begin(found);
+          } else {
+            fail(Blocking.errorOf(failure));
+          }
+        });
   }
 
   private synchronized void begin(Token token) {

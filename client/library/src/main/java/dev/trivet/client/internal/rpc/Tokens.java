@@ -160,16 +160,14 @@ public final class Tokens {
 
   private CompletableFuture<AuthenticateResponse> authenticateAsAny(List<Login> candidates) {
     return authenticateAs(candidates.getFirst())
-        .thenApply(
-            response -> {
-              logins.accept(candidates.getFirst());
-              return response;
-            })
-        .exceptionallyCompose(
-            failure ->
-                Blocking.errorOf(failure).code() == ErrorCode.AUTH_FAILED && candidates.size() > 1
-                    ? authenticateAsAny(candidates.subList(1, candidates.size()))
-                    : CompletableFuture.failedFuture(failure));
+        .thenApply(response -> {
+          logins.accept(candidates.getFirst());
+          return response;
+        })
+        .exceptionallyCompose(failure ->
+            Blocking.errorOf(failure).code() == ErrorCode.AUTH_FAILED && candidates.size() > 1
+                ? authenticateAsAny(candidates.subList(1, candidates.size()))
+                : CompletableFuture.failedFuture(failure));
   }
 
   private Token withoutToken(Throwable failure) {

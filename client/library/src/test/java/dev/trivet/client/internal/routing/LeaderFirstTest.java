@@ -66,12 +66,11 @@ final class LeaderFirstTest {
   @Test
   void withoutALeaderAllEndpointsTakeCalls() {
     await()
-        .untilAsserted(
-            () -> {
-              call(2);
-              assertThat(first.calls()).isPositive();
-              assertThat(second.calls()).isPositive();
-            });
+        .untilAsserted(() -> {
+          call(2);
+          assertThat(first.calls()).isPositive();
+          assertThat(second.calls()).isPositive();
+        });
   }
 
   @Test

@@ -74,11 +74,10 @@ final class NearestNodeTest {
     Executor later = CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS);
     ServerCalls.UnaryMethod<Empty, Empty> check =
         (request, response) ->
-            later.execute(
-                () -> {
-                  response.onNext(request);
-                  response.onCompleted();
-                });
+            later.execute(() -> {
+              response.onNext(request);
+              response.onCompleted();
+            });
     return () ->
         ServerServiceDefinition.builder("grpc.health.v1.Health")
             .addMethod(CHECK, ServerCalls.asyncUnaryCall(check))

@@ -88,10 +88,9 @@ final class ReconnectBackoffTest {
 
   private final class FakeHelper extends LoadBalancer.Helper {
     private final SynchronizationContext context =
-        new SynchronizationContext(
-            (thread, failure) -> {
-              throw new AssertionError(failure);
-            });
+        new SynchronizationContext((thread, failure) -> {
+          throw new AssertionError(failure);
+        });
 
     @Override
     public LoadBalancer.Subchannel createSubchannel(LoadBalancer.CreateSubchannelArgs arguments) {

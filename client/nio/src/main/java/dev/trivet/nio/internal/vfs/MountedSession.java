@@ -69,12 +69,11 @@ final class MountedSession {
     this.watches = watches;
     this.identity = identity;
     this.writeBack =
-        new PeriodicWriteBack(
-            () -> {
-              if (!session.isOver()) {
-                files.writeBackOld();
-              }
-            });
+        new PeriodicWriteBack(() -> {
+          if (!session.isOver()) {
+            files.writeBackOld();
+          }
+        });
   }
 
   /** Retries a transient failure for as long as the caller wants. */

@@ -30,12 +30,11 @@ public final class Reconcilers implements AutoCloseable {
   private static Duty dutyOf(Reconciler reconciler, BooleanSupplier mayRun) {
     return Duty.named(reconciler.getClass().getName().replaceFirst(".*\\.", ""), SCHEDULE)
         .endingWith(reconciler::close)
-        .running(
-            () -> {
-              if (mayRun.getAsBoolean()) {
-                reconciler.reconcile();
-              }
-            });
+        .running(() -> {
+          if (mayRun.getAsBoolean()) {
+            reconciler.reconcile();
+          }
+        });
   }
 
   /** Interrupts the threads without waiting for them. */

@@ -77,12 +77,11 @@ public final class Heartbeats {
     Map<String, String> silent = new HashMap<>();
     Renewal own = renewals.get(self);
     if (own != null && isRegularFor(own, SILENCE_NANOS)) {
-      renewals.forEach(
-          (server, last) -> {
-            if (isOverdue(last)) {
-              silent.put(server, last.version);
-            }
-          });
+      renewals.forEach((server, last) -> {
+        if (isOverdue(last)) {
+          silent.put(server, last.version);
+        }
+      });
     }
     return silent;
   }

@@ -37,27 +37,25 @@ final class UnaryService {
     Semaphore calls = new Semaphore(MAX_CALLS);
     service.addMethod(
         descriptor,
-        ServerCalls.asyncUnaryCall(
-            (request, response) -> {
-              if (!calls.tryAcquire()) {
-                fail(
-                    response,
-                    ErrorCode.TOO_MANY_REQUESTS,
-                    MAX_CALLS + " such calls are in progress, which is the limit");
-                return;
-              }
-              Thread.ofPlatform()
-                  .daemon()
-                  .name("csi-call")
-                  .start(
-                      () -> {
-                        try {
-                          respond(method, request, response);
-                        } finally {
-                          calls.release();
-                        }
-                      });
-            }));
+        ServerCalls.asyncUnaryCall((request, response) -> {
+          if (!calls.tryAcquire()) {
+            fail(
+                response,
+                ErrorCode.TOO_MANY_REQUESTS,
+                MAX_CALLS + " such calls are in progress, which is the limit");
+            return;
+          }
+          Thread.ofPlatform()
+              .daemon()
+              .name("csi-call")
+              .start(() -> {
+                try {
+                  respond(method, request, response);
+                } finally {
+                  calls.release();
+                }
+              });
+        }));
     return this;
   }
 

@@ -64,11 +64,10 @@ record Access(Map<String, String> settings, Map<String, byte[]> files) {
   /** Adds the files to a checksum. Anyone who can read the checksum may read the files too. */
   void addFilesTo(CRC32C sum) {
     new TreeMap<>(files)
-        .forEach(
-            (name, content) -> {
-              sum.update(name.getBytes(UTF_8));
-              sum.update(0);
-              sum.update(content);
-            });
+        .forEach((name, content) -> {
+          sum.update(name.getBytes(UTF_8));
+          sum.update(0);
+          sum.update(content);
+        });
   }
 }

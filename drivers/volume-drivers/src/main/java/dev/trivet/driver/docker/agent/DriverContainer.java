@@ -99,12 +99,13 @@ record DriverContainer(String image, String endpoints, Access access) {
    */
   private String settings() {
     return """
-        "Image":%s,"Cmd":%s,"Env":%s,"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
-        "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN","NET_ADMIN"],\
-        "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
-        "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
-        "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
-        "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared","%s:%s","%s:%s"]}"""
+    "Image":%s,"Cmd":%s,"Env":%s,"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
+    "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN","NET_ADMIN"],\
+    "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
+    "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
+    "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\
+    "Tmpfs":{"/var/lib/trivet":""},"Binds":["%s:%s","%s:%s:rshared","%s:%s","%s:%s"]}\
+    """
         .formatted(
             Json.of(image),
             Json.of(command()),

@@ -112,16 +112,16 @@ final class KeeperPlugin {
     command.add("/mounts/" + DriverContainer.DRIVER);
     command.add("/run/docker/plugins/keeper.sock");
     return """
-        {"description":"Keeps Trivet's mounts across driver restarts",
-         "documentation":"docs/reference/docker-driver.md",
-         "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
-         "network":{"type":"none"},
-         "entrypoint":%s,
-         "env":[{"name":"MALLOC_ARENA_MAX","value":"1"}],
-         "mounts":[
-          {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
-          {"source":"%s","destination":"/mounts","type":"bind","options":["bind","rprivate","ro"]}]}
-        """
+    {"description":"Keeps Trivet's mounts across driver restarts",
+     "documentation":"docs/reference/docker-driver.md",
+     "interface":{"types":["trivet.keeper/1.0"],"socket":"keeper.sock"},
+     "network":{"type":"none"},
+     "entrypoint":%s,
+     "env":[{"name":"MALLOC_ARENA_MAX","value":"1"}],
+     "mounts":[
+      {"source":"%s","destination":"/plugins","type":"bind","options":["bind","rprivate"]},
+      {"source":"%s","destination":"/mounts","type":"bind","options":["bind","rprivate","ro"]}]}
+    """
         .formatted(Json.of(command), DriverContainer.PLUGINS, DriverContainer.MOUNTS);
   }
 }

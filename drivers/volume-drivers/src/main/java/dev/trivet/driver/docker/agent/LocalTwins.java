@@ -108,9 +108,8 @@ final class LocalTwins {
       LocalVolume twin, List<DockerContainer> users, boolean isEmpty, Instant createdInCluster) {
     if (users.stream()
         .flatMap(user -> user.requestedMounts().stream())
-        .anyMatch(
-            mount ->
-                mount.source().equals(twin.name()) && mount.driver().equals(LocalVolume.DRIVER))) {
+        .anyMatch(mount ->
+            mount.source().equals(twin.name()) && mount.driver().equals(LocalVolume.DRIVER))) {
       return Action.LEAVE;
     }
     if (isEmpty) {

@@ -79,12 +79,11 @@ final class WorkloadReporter {
   private static List<Workload> workloadsOf(String volume, List<ContainerSummary> containers) {
     return containers.stream()
         .filter(container -> VolumeUsers.volumesOf(container.mounts()).contains(volume))
-        .map(
-            container ->
-                Workload.newBuilder()
-                    .setService(shortened(serviceOf(container)))
-                    .setContainer(shortened(container.name()))
-                    .build())
+        .map(container ->
+            Workload.newBuilder()
+                .setService(shortened(serviceOf(container)))
+                .setContainer(shortened(container.name()))
+                .build())
         .filter(workload -> !workload.getContainer().isEmpty())
         .sorted(Comparator.comparing(Workload::getContainer))
         .distinct()

@@ -77,15 +77,12 @@ public final class Evictions implements AutoCloseable {
     if (found.isEmpty()) {
       found =
           members.servers().stream()
-              .filter(
-                  server ->
-                      server.isUsable()
-                          && !server.id().equals(members.ownId())
-                          && !servers.hasEverResponded(server.id()))
-              .map(
-                  server ->
-                      "gets no response from %s on ports 2377 and 7946"
-                          .formatted(server.hostname()))
+              .filter(server ->
+                  server.isUsable()
+                      && !server.id().equals(members.ownId())
+                      && !servers.hasEverResponded(server.id()))
+              .map(server ->
+                  "gets no response from %s on ports 2377 and 7946".formatted(server.hostname()))
               .findFirst()
               .orElse("");
     }

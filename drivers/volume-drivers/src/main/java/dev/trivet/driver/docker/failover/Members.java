@@ -36,10 +36,8 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
         servers,
         servers.stream()
             .filter(server -> !server.id().equals(ownId) && !server.address().isEmpty())
-            .map(
-                server ->
-                    Peer.of(
-                        server.id(), isVoter(server) ? server.managerAddress() : server.address()))
+            .map(server ->
+                Peer.of(server.id(), isVoter(server) ? server.managerAddress() : server.address()))
             .limit(MAX_PEERS)
             .toList());
   }
@@ -69,13 +67,11 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
     List<SwarmNode> managers = servers.stream().filter(Members::isVoter).toList();
     long votes =
         managers.stream()
-            .filter(
-                manager ->
-                    reports.stream()
-                        .filter(report -> report.getServerId().equals(manager.id()))
-                        .anyMatch(
-                            report ->
-                                report.getSilentMillisOrDefault(serverId, 0) >= limit.toMillis()))
+            .filter(manager ->
+                reports.stream()
+                    .filter(report -> report.getServerId().equals(manager.id()))
+                    .anyMatch(
+                        report -> report.getSilentMillisOrDefault(serverId, 0) >= limit.toMillis()))
             .count();
     return votes * 2 > managers.size();
   }

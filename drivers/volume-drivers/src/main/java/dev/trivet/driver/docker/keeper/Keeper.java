@@ -52,16 +52,15 @@ public final class Keeper {
     server.bind(UnixDomainSocketAddress.of(socket));
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try {
-                while (true) {
-                  server.accept().close();
-                }
-              } catch (IOException e) {
-                log("stopped listening on " + socket + ": " + e);
-              }
-            });
+        .start(() -> {
+          try {
+            while (true) {
+              server.accept().close();
+            }
+          } catch (IOException e) {
+            log("stopped listening on " + socket + ": " + e);
+          }
+        });
   }
 
   /** Docker copies this to its own log. */

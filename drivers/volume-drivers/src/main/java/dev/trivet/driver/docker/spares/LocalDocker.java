@@ -128,12 +128,11 @@ public final class LocalDocker {
   List<RunningTask> runningWith(String volume) {
     return docker().containers(Daemon.filter("volume", volume)).stream()
         .filter(container -> container.labels().containsKey(ContainerSummary.TASK_LABEL))
-        .map(
-            container ->
-                new RunningTask(
-                    container.id(),
-                    container.label(ContainerSummary.TASK_LABEL),
-                    container.label(ContainerSummary.SERVICE_ID_LABEL)))
+        .map(container ->
+            new RunningTask(
+                container.id(),
+                container.label(ContainerSummary.TASK_LABEL),
+                container.label(ContainerSummary.SERVICE_ID_LABEL)))
         .toList();
   }
 

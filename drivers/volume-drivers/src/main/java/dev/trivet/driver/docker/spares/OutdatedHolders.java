@@ -93,12 +93,11 @@ final class OutdatedHolders {
       // Docker does not say whose Mount it sends, so the wrong task can get the volume.
       VolumeOwner.of(volume, docker.services())
           .filter(owner -> !owner.id().equals(service.id()))
-          .ifPresent(
-              owner ->
-                  beginStop(
-                      running,
-                      holder.task,
-                      "volume " + volume + " belongs to service " + owner.name()));
+          .ifPresent(owner ->
+              beginStop(
+                  running,
+                  holder.task,
+                  "volume " + volume + " belongs to service " + owner.name()));
       ForgottenTasks.replace(docker.view(running.serviceId()));
     }
     if (holder.task.spec().hasSettingsOf(service.spec().task()) && !service.isUpdating()) {
@@ -147,10 +146,9 @@ final class OutdatedHolders {
     return holder.isWanted()
         && view.isOutdated(holder)
         && view.placed().stream()
-            .anyMatch(
-                task ->
-                    !view.isOutdated(task)
-                        && task.isIn(Task.State.PREPARING, Task.State.READY, Task.State.STARTING));
+            .anyMatch(task ->
+                !view.isOutdated(task)
+                    && task.isIn(Task.State.PREPARING, Task.State.READY, Task.State.STARTING));
   }
 
   private void beginStop(LocalDocker.RunningTask running, Task task, String reason) {

@@ -265,11 +265,10 @@ final class Replica {
   private boolean awaitsNeighbor(ServiceView view) {
     return System.nanoTime() - beganNanos < NEIGHBOR_LIMIT.toNanos()
         && view.placed().stream()
-            .anyMatch(
-                other ->
-                    other.nodeId().equals(task.nodeId())
-                        && !other.isRunning()
-                        && !hasMounted.test(other.id()));
+            .anyMatch(other ->
+                other.nodeId().equals(task.nodeId())
+                    && !other.isRunning()
+                    && !hasMounted.test(other.id()));
   }
 
   private Optional<String> objection(@Nullable ServiceView view) {

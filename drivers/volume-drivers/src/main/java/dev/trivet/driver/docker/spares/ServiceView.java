@@ -42,10 +42,9 @@ record ServiceView(
   List<Task> placed() {
     return tasks.stream()
         .filter(task -> task.isWanted() && !task.hasStopped())
-        .filter(
-            task ->
-                servers.stream()
-                    .anyMatch(server -> server.id().equals(task.nodeId()) && !server.isDown()))
+        .filter(task ->
+            servers.stream()
+                .anyMatch(server -> server.id().equals(task.nodeId()) && !server.isDown()))
         .sorted(Comparator.comparing(Task::createdAt))
         .toList();
   }

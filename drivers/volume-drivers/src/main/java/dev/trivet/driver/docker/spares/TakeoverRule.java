@@ -129,9 +129,8 @@ final class TakeoverRule {
     boolean isCurrent =
         isViewNew
             || held.stream()
-                .allMatch(
-                    volume ->
-                        holderOf(view, volume).filter(task -> !view.isOutdated(task)).isPresent());
+                .allMatch(volume ->
+                    holderOf(view, volume).filter(task -> !view.isOutdated(task)).isPresent());
     if (!isCurrent) {
       return Decision.ASK_SWARM;
     }
@@ -150,11 +149,10 @@ final class TakeoverRule {
       return true;
     }
     return view.servers().stream()
-        .filter(
-            server ->
-                holder
-                    .map(task -> task.nodeId().equals(server.id()))
-                    .orElse(volume.getMountedBy().startsWith(server.hostname() + ",")))
+        .filter(server ->
+            holder
+                .map(task -> task.nodeId().equals(server.id()))
+                .orElse(volume.getMountedBy().startsWith(server.hostname() + ",")))
         .filter(server -> !server.id().equals(own.nodeId()))
         .allMatch(server -> server.isDown() || isServerLost.test(server.id()));
   }

@@ -23,9 +23,8 @@ final class VolumeOwner {
         .filter(
             service -> replicasOf(service) > 0 && mountsOf(service, volume).findAny().isPresent())
         .max(
-            Comparator.comparing(
-                    (Service service) ->
-                        mountsOf(service, volume).anyMatch(mount -> !mount.isReadOnly()))
+            Comparator.comparing((Service service) ->
+                    mountsOf(service, volume).anyMatch(mount -> !mount.isReadOnly()))
                 .thenComparingLong(VolumeOwner::replicasOf)
                 .thenComparing(Service::createdAt, Comparator.reverseOrder()));
   }

@@ -151,13 +151,12 @@ public final class InMemoryApiServer implements AutoCloseable {
     patch
         .json()
         .asMap()
-        .forEach(
-            (key, value) ->
-                merged.add(
-                    key,
-                    value.isJsonObject()
-                        ? merge(target.object(key), patch.object(key)).json()
-                        : value));
+        .forEach((key, value) ->
+            merged.add(
+                key,
+                value.isJsonObject()
+                    ? merge(target.object(key), patch.object(key)).json()
+                    : value));
     return new ApiObject(merged);
   }
 

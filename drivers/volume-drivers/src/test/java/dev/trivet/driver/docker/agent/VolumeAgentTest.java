@@ -185,7 +185,8 @@ final class VolumeAgentTest {
         "/containers/json",
         """
         [{Id:d,Names:["/trivet-volume-driver"]},{Id:app},
-         {Id:n,Labels:{com.docker.swarm.service.name:trivet_node-2}}]""");
+         {Id:n,Labels:{com.docker.swarm.service.name:trivet_node-2}}]\
+        """);
     engine.tells("/containers/trivet-volume-driver/json", "{Image:own}");
     engine.tells("/containers/d/json", "{State:{Pid:11}}");
     engine.tells("/containers/n/json", "{State:{Pid:12}}");
@@ -212,7 +213,8 @@ final class VolumeAgentTest {
         """
         [{Names:["/web.1"],Labels:{com.docker.swarm.service.name:web},%s},
          {Names:["/web.1/link","/cron"],Labels:{com.docker.compose.project:"$(a)'%%s",
-          com.docker.compose.service:job},%s}]"""
+          com.docker.compose.service:job},%s}]\
+        """
             .formatted(mounts, mounts));
     List<DescribeSession> sent = new ArrayList<>();
     WorkloadReporter workloads =

@@ -203,7 +203,8 @@ final class EvictionStepsTest {
       return Json.parse(
           """
           {ID: %1$s, Spec: {Name: %1$s, Mode: {Replicated: {Replicas: 1}},
-           TaskTemplate: {Placement: {Constraints: [%2$s]}}}}"""
+           TaskTemplate: {Placement: {Constraints: [%2$s]}}}}\
+          """
               .formatted(task, task.equals("pinned") ? "'node.id==n2'" : ""));
     }
 

@@ -71,12 +71,11 @@ final class TakeoverRuleTest {
   private ServiceView askSwarm() {
     List<SwarmNode> servers =
         Stream.of("n1", "n2", "n3")
-            .map(
-                name ->
-                    PartialResponses.node(
-                        Json.parse(
-                            "{ID: %1$s, Description: {Hostname: %1$s}, Status: {State: %2$s}}"
-                                .formatted(name, down.contains(name) ? "down" : "ready"))))
+            .map(name ->
+                PartialResponses.node(
+                    Json.parse(
+                        "{ID: %1$s, Description: {Hostname: %1$s}, Status: {State: %2$s}}"
+                            .formatted(name, down.contains(name) ? "down" : "ready"))))
             .toList();
     return new ServiceView(
         PartialResponses.service(service),
