@@ -2,8 +2,8 @@
 #   docker build -t trivet:0.7.0 .
 # With JDK 25 and Maven installed, deploy/image/build does the same without a registry.
 
-# Needs JDK 25, Maven and bash.
-ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
+# Needs JDK 25, Maven 3.10 and bash.
+ARG BUILD_IMAGE=maven:3.10-eclipse-temurin-25
 # Needs glibc, libstdc++ and sh, and either apt-get or all of busybox, ssh and nc.openbsd.
 ARG BASE_IMAGE=debian:bookworm-slim
 

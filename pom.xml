@@ -42,55 +42,53 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. -->
+    <!-- Not 3.3.1: see "Upgrading Ratis" in docs/design/ratis.md. -->
     <ratis.version>3.3.0</ratis.version>
-    <ratis.thirdparty.version>1.1.0</ratis.thirdparty.version>
-    <rocksdb.version>10.10.1.1</rocksdb.version>
-    <grpc.version>1.85.0</grpc.version>
-    <!-- The Linux executables of later releases of the generator are not on Maven Central. -->
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- A runtime rejects code from a newer generator, so this is the oldest runtime that the client supports. Micronaut 4 sets it. -->
     <protobuf.generator.version>3.25.8</protobuf.generator.version>
-    <netty.version>4.2.17.Final</netty.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <nimbus-jose.version>10.10</nimbus-jose.version>
+    <nimbus-jose.version>10.11.1</nimbus-jose.version>
     <picocli.version>4.7.7</picocli.version>
-    <prometheus.version>1.8.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <httpcore.version>4.4.16</httpcore.version>
-    <zstd-jni.version>1.5.7-9</zstd-jni.version>
-    <conscrypt.version>2.9.0</conscrypt.version>
-    <xz.version>1.12</xz.version>
-    <sshd.version>2.20.1</sshd.version>
+    <httpcore.version>5.5.1</httpcore.version>
+    <httpclient.version>5.7</httpclient.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
+    <conscrypt.version>2.10.0</conscrypt.version>
+    <xz.version>1.13</xz.version>
+    <sshd.version>2.21.0</sshd.version>
     <!-- The web console's libraries, as WebJars. -->
-    <preact.version>10.26.4</preact.version>
+    <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Comes with protobuf-java-util; named since reports are written with it. -->
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <jspecify.version>1.0.1</jspecify.version>
 
     <!-- Build and test. -->
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <awssdk.version>2.40.2</awssdk.version>
-    <fray.version>0.9.0</fray.version>
+    <archunit.version>1.5.1</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <awssdk.version>2.61.10</awssdk.version>
+    <fray.version>0.9.2</fray.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <japicmp.version>0.23.1</japicmp.version>
-    <jetcd.version>0.8.6</jetcd.version>
-    <lucene.version>10.2.2</lucene.version>
-    <selenium.version>4.53.0</selenium.version>
+    <japicmp.version>1.1.0</japicmp.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <lucene.version>10.6.1</lucene.version>
+    <selenium.version>4.55.0</selenium.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <spotless.version>3.11.0</spotless.version>
-    <!-- 1.36.1 on purpose: Spotless 3.11.0 cannot call 1.37.0. -->
-    <googlejavaformat.version>1.36.1</googlejavaformat.version>
+    <spotless.version>3.12.0</spotless.version>
+    <googlejavaformat.version>2.0.0</googlejavaformat.version>
     <!-- To see all warnings of a module at once, and not the first alone: -Dtrivet.warnings=-g -->
     <trivet.warnings>-Werror</trivet.warnings>
     <!-- One line: javac takes the whole plugin string as a single argument. -->
@@ -354,9 +352,14 @@
         <version>${commons-compress.version}</version>
       </dependency>
       <dependency>
-        <groupId>org.apache.httpcomponents</groupId>
-        <artifactId>httpcore</artifactId>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
         <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>${httpclient.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
@@ -477,22 +480,15 @@
           </exclusion>
           <exclusion>
             <groupId>software.amazon.awssdk</groupId>
-            <artifactId>apache-client</artifactId>
+            <artifactId>apache5-client</artifactId>
           </exclusion>
         </exclusions>
       </dependency>
       <dependency>
         <!-- The HTTP client of backups and imports (Apache-2.0). Unlike the JDK's, it can abort an upload, and tries every address of a host. -->
         <groupId>software.amazon.awssdk</groupId>
-        <artifactId>apache-client</artifactId>
+        <artifactId>apache5-client</artifactId>
         <version>${awssdk.version}</version>
-        <exclusions>
-          <exclusion>
-            <!-- Commons Compress brings a newer one. -->
-            <groupId>commons-codec</groupId>
-            <artifactId>commons-codec</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
@@ -570,12 +566,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -588,7 +584,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -598,12 +594,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
           <configuration>
             <skip>true</skip>
           </configuration>
@@ -611,7 +607,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -638,7 +634,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -662,7 +658,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.4.0</version>
           <executions>
             <execution>
               <phase>verify</phase>
@@ -673,13 +669,13 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.0</version>
+          <version>3.16.0</version>
         </plugin>
         <plugin>
           <!-- A module that has an API declares this plugin, and lists the API's source files. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-javadoc-plugin</artifactId>
-          <version>3.11.2</version>
+          <version>3.12.0</version>
           <configuration>
             <sourceFileExcludes><exclude>**/internal/**</exclude></sourceFileExcludes>
             <!-- The jars have module names, but no descriptors. -->
@@ -704,7 +700,7 @@
           <!-- The SBOM. Only deploy/release runs it. -->
           <groupId>org.cyclonedx</groupId>
           <artifactId>cyclonedx-maven-plugin</artifactId>
-          <version>2.9.1</version>
+          <version>2.9.3</version>
           <configuration>
             <projectType>application</projectType>
             <outputFormat>json</outputFormat>
@@ -718,14 +714,14 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>versions</id>
             <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,4)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10,4)</version></requireMavenVersion>
                 <requireJavaVersion>
                   <version>[25,26)</version>
                   <message>This build needs JDK 25: set JAVA_HOME to it.</message>

@@ -23,28 +23,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-clean-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Every jar here is on the class path, and a checkout may have been built at another version. -->
-            <id>remove-stale-jars</id>
-            <phase>prepare-package</phase>
-            <goals><goal>clean</goal></goals>
-            <configuration>
-              <excludeDefaultDirectories>true</excludeDefaultDirectories>
-              <filesets>
-                <fileset>
-                  <directory>${project.build.directory}/trivet/lib</directory>
-                  <includes><include>trivet-*.jar</include></includes>
-                  <excludes><exclude>trivet-*-${project.version}.jar</exclude></excludes>
-                </fileset>
-              </filesets>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>

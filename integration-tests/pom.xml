@@ -129,7 +129,7 @@
         <!-- The tests start many processes, so these run from the distribution with its AOT cache. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.0</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>rehearse</id>

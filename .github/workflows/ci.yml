@@ -29,11 +29,10 @@ jobs:
       # The tests mount FUSE and start Docker daemons, whose data cannot be on the container's overlay file system.
       options: --privileged --init --volume /tmp --volume /var/tmp
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates git libc6-dev procps
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates curl git libatomic1 libc6-dev procps unzip
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: ./.github/actions/toolchain
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/prepare-cgroups && .ci/run ${{ matrix.stages }}
         env:
@@ -49,11 +48,10 @@ jobs:
       image: debian:12
       options: --privileged --init --volume /tmp --volume /var/tmp
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git libc6-dev procps
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libatomic1 libc6-dev procps unzip
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: ./.github/actions/toolchain
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
@@ -72,11 +70,10 @@ jobs:
       image: debian:12
       options: --privileged --init --volume /tmp --volume /var/tmp
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git libc6-dev procps
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libatomic1 libc6-dev procps unzip
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: "25", cache: maven}
+      - uses: ./.github/actions/toolchain
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
@@ -99,8 +96,7 @@ jobs:
         with: {persist-credentials: false}
       - name: Check that the tag names the pom's version
         run: test "$GITHUB_REF_NAME" = "v$(deploy/version)"
-      - uses: actions/setup-java@v5
-        with: {distribution: temurin, java-version: "25"}
+      - uses: ./.github/actions/toolchain
       - run: sudo apt-get update -q && sudo apt-get install -y -q mmdebstrap debian-archive-keyring
       # As root, because Ubuntu restricts the user namespaces that mmdebstrap would need.
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" deploy/release target/release ${{ matrix.parts }}
@@ -149,6 +145,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
+      - uses: ./.github/actions/toolchain
       - id: pages
         uses: actions/configure-pages@v5
       - run: .ci/site/run

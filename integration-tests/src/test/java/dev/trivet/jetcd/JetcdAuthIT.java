@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Users and roles as a program makes them with jetcd 0.8.6. */
+/** Users and roles as a program makes them with jetcd. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("long")
 final class JetcdAuthIT {

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What jetcd 0.8.6 offers, each face once. */
+/** What jetcd offers, each face once. */
 @Timeout(value = 240, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("long")
 final class JetcdIT {
@@ -213,11 +213,10 @@ final class JetcdIT {
       assertThat(status.getDbSize()).isPositive();
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  done(client.getMaintenanceClient().statusMember("http://" + endpoint))
-                          .getRaftAppliedIndex()
-                      > 0);
+          .until(() ->
+              done(client.getMaintenanceClient().statusMember("http://" + endpoint))
+                      .getRaftAppliedIndex()
+                  > 0);
       var _ = done(client.getMaintenanceClient().defragmentMember("http://" + endpoint));
     }
     assertThat(done(client.getMaintenanceClient().listAlarms()).getAlarms()).isEmpty();
@@ -239,11 +238,10 @@ final class JetcdIT {
       var _ = done(direct.getMaintenanceClient().moveLeader(other));
       await()
           .atMost(PATIENCE)
-          .until(
-              () ->
-                  done(client.getMaintenanceClient().statusMember("http://" + leader.endpoint()))
-                          .getLeader()
-                      == other);
+          .until(() ->
+              done(client.getMaintenanceClient().statusMember("http://" + leader.endpoint()))
+                      .getLeader()
+                  == other);
     }
   }
 
@@ -306,11 +304,10 @@ final class JetcdIT {
       await()
           .atMost(PATIENCE)
           .ignoreExceptions()
-          .until(
-              () ->
-                  hashes.add(
-                      done(client.getMaintenanceClient().hashKV("http://" + endpoint, revision))
-                          .getHash()));
+          .until(() ->
+              hashes.add(
+                  done(client.getMaintenanceClient().hashKV("http://" + endpoint, revision))
+                      .getHash()));
     }
 
     assertThat(hashes).hasSize(3).containsOnly(hashes.getFirst());
@@ -372,14 +369,13 @@ final class JetcdIT {
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(1))
         .ignoreExceptions()
-        .until(
-            () -> {
-              written.add(
-                  done(client.getKVClient().put(bytes("watch/a"), bytes("x")))
-                      .getHeader()
-                      .getRevision());
-              return written.size() >= wanted;
-            });
+        .until(() -> {
+          written.add(
+              done(client.getKVClient().put(bytes("watch/a"), bytes("x")))
+                  .getHeader()
+                  .getRevision());
+          return written.size() >= wanted;
+        });
   }
 
   private static List<String> values(GetOption option) throws Exception {

@@ -70,7 +70,7 @@ public final class CheckedJvms {
         failures.add("an assertion failed; see " + seen + describe(text));
       }
     }
-    return failures;
+    return List.copyOf(failures);
   }
 
   /** The innermost of Trivet's frames in a crash report, each on a new line. */

@@ -87,7 +87,7 @@ final class ColumnFamilies implements AutoCloseable {
     } catch (RocksDBException _) {
       return Set.of();
     }
-    return names;
+    return Set.copyOf(names);
   }
 
   RocksDB database() {

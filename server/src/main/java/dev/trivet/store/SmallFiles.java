@@ -82,7 +82,7 @@ final class SmallFiles {
       }
       close(level, neighbours, enough, groups);
       if (!groups.isEmpty()) {
-        return groups;
+        return List.copyOf(groups);
       }
     }
     return List.of();

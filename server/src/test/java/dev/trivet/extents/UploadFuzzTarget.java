@@ -133,20 +133,22 @@ public final class UploadFuzzTarget {
       open = null;
       return;
     }
-    if (type == ExtentFrames.BEGIN) {
-      open = ExtentId.of(ExtentHeader.parseFrom(payload).getId());
-      begun.add(open);
-      accepted = ByteString.EMPTY;
-    } else if (type == ExtentFrames.DATA) {
-      requireNonNull(open, "data was accepted without an upload");
-      accepted =
-          accepted.concat(
-              payload.substring(
-                  0,
-                  payload.asReadOnlyByteBuffer().slice().getInt(payload.size() - Integer.BYTES)));
-    } else if (type == ExtentFrames.END) {
-      ended.put(requireNonNull(open, "an end was accepted without an upload"), accepted);
-      open = null;
+    switch (type) {
+      case ExtentFrames.BEGIN -> {
+        open = ExtentId.of(ExtentHeader.parseFrom(payload).getId());
+        begun.add(open);
+        accepted = ByteString.EMPTY;
+      }
+      case ExtentFrames.DATA -> {
+        requireNonNull(open, "data was accepted without an upload");
+        int length = payload.asReadOnlyByteBuffer().slice().getInt(payload.size() - Integer.BYTES);
+        accepted = accepted.concat(payload.substring(0, length));
+      }
+      case ExtentFrames.END -> {
+        ended.put(requireNonNull(open, "an end was accepted without an upload"), accepted);
+        open = null;
+      }
+      default -> {}
     }
   }
 }

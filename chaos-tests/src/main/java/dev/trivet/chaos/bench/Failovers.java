@@ -126,7 +126,7 @@ public final class Failovers {
           "first write after a kill: the 99th percentile is %d ms, %d ms is the limit"
               .formatted(percentile99(sorted), MOST_MILLIS));
     }
-    return late;
+    return List.copyOf(late);
   }
 
   private static long median(List<Long> sorted) {

@@ -87,7 +87,7 @@ final class Convergence {
         problems.add("the node of n" + server + " is not ready");
       }
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private boolean isReady(int server) {
@@ -141,7 +141,7 @@ final class Convergence {
     if (acknowledged.getOrDefault(Records.S3, 0L) < sinceMillis) {
       problems.add("S3 serves no client");
     }
-    return problems;
+    return List.copyOf(problems);
   }
 
   private List<String> deploymentProblems(Release release, Service service, Swarm swarm) {

@@ -82,7 +82,7 @@ final class StorageMembers {
       update(UpdateMember.newBuilder().setName(name).setIsDraining(false));
     }
     warnings.addAll(zoneWarnings());
-    return warnings;
+    return List.copyOf(warnings);
   }
 
   /** Its replacement may still be starting, and must not be reported as added. */

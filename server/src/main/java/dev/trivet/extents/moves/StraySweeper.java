@@ -155,7 +155,7 @@ final class StraySweeper {
     Set<ExtentId> confirmed = new HashSet<>(strays.ids());
     responses.forEach(response ->
         confirmed.retainAll(PeerStats.flagged(strays.ids(), response.getPresentList())));
-    return confirmed;
+    return Set.copyOf(confirmed);
   }
 
   private void unlink(ExtentId id) {

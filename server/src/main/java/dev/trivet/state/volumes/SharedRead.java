@@ -195,7 +195,7 @@ public final class SharedRead {
         found.add(inode.getAttributes());
       }
     }
-    return found;
+    return List.copyOf(found);
   }
 
   private static void query(

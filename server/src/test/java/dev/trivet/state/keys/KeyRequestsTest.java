@@ -129,7 +129,7 @@ final class KeyRequestsTest {
     List<RequestOp> all = new ArrayList<>();
     operation.getRequestTxn().getSuccessList().forEach(each -> all.addAll(writes(each)));
     operation.getRequestTxn().getFailureList().forEach(each -> all.addAll(writes(each)));
-    return all;
+    return List.copyOf(all);
   }
 
   private static boolean areOfOneKey(RequestOp one, RequestOp other) {

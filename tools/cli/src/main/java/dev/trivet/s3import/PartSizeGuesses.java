@@ -36,6 +36,6 @@ final class PartSizeGuesses {
     }
     List<Long> sizes = new ArrayList<>(Collections.nCopies(count - 1, partBytes));
     sizes.add(sizeBytes - (count - 1) * partBytes);
-    return sizes;
+    return List.copyOf(sizes);
   }
 }

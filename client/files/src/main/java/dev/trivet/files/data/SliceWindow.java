@@ -39,7 +39,7 @@ final class SliceWindow {
       found.add(slices.get(i).clip(from, to));
       at = slices.get(i).end();
     }
-    return found;
+    return List.copyOf(found);
   }
 
   /** Forgets a non-empty range, and then adds the slice for it if there is one. */

@@ -5,16 +5,18 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
-import org.apache.http.HttpException;
-import org.apache.http.HttpHeaders;
-import org.apache.http.HttpResponse;
-import org.apache.http.HttpStatus;
-import org.apache.http.config.MessageConstraints;
-import org.apache.http.entity.EntityTemplate;
-import org.apache.http.impl.DefaultBHttpClientConnection;
-import org.apache.http.impl.DefaultConnectionReuseStrategy;
-import org.apache.http.message.BasicHttpEntityEnclosingRequest;
-import org.apache.http.protocol.BasicHttpContext;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHeaders;
+import org.apache.hc.core5.http.HttpStatus;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultConnectionReuseStrategy;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.impl.io.SocketHolder;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
 
 /** HTTP/1.1 on a {@link Transport}: one request after another. */
 final class HttpExchange extends DefaultBHttpClientConnection {
@@ -32,27 +34,24 @@ final class HttpExchange extends DefaultBHttpClientConnection {
   static final String TAR = "application/x-tar";
   static final long UNKNOWN_LENGTH = -1;
 
-  private static final int BUFFER_BYTES = 8 << 10;
-  private static final MessageConstraints LIMITS =
-      MessageConstraints.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
-
-  private final Transport transport;
+  private static final Http1Config LIMITS =
+      Http1Config.custom().setMaxLineLength(16 << 10).setMaxHeaderCount(100).build();
 
   HttpExchange(Transport transport) throws IOException {
-    super(BUFFER_BYTES, null, null, LIMITS);
-    this.transport = transport;
-    // The library requires a socket, but uses only the two streams below.
-    bind(new Socket());
-  }
+    super(LIMITS);
+    // The library requires a socket, but uses only its two streams.
+    bind(
+        new SocketHolder(new Socket()) {
+          @Override
+          protected InputStream getInputStream(Socket unconnected) {
+            return transport.input();
+          }
 
-  @Override
-  protected InputStream getSocketInputStream(Socket unconnected) {
-    return transport.input();
-  }
-
-  @Override
-  protected OutputStream getSocketOutputStream(Socket unconnected) {
-    return transport.output();
+          @Override
+          protected OutputStream getOutputStream(Socket unconnected) {
+            return transport.output();
+          }
+        });
   }
 
   Response send(String method, String path, byte[] json) throws IOException {
@@ -64,7 +63,7 @@ final class HttpExchange extends DefaultBHttpClientConnection {
    */
   Response send(String method, String path, String type, InputStream body, long length)
       throws IOException {
-    BasicHttpEntityEnclosingRequest request = new BasicHttpEntityEnclosingRequest(method, path);
+    ClassicHttpRequest request = new BasicClassicHttpRequest(method, /* host= */ null, path);
     request.setHeader(HttpHeaders.HOST, "docker");
     request.setHeader(HttpHeaders.CONTENT_TYPE, type);
     if (length == UNKNOWN_LENGTH) {
@@ -72,7 +71,7 @@ final class HttpExchange extends DefaultBHttpClientConnection {
     } else {
       request.setHeader(HttpHeaders.CONTENT_LENGTH, Long.toString(length));
     }
-    request.setEntity(new EntityTemplate(body::transferTo));
+    request.setEntity(new EntityTemplate(length, /* contentType= */ null, body::transferTo));
     try {
       sendRequestHeader(request);
       sendRequestEntity(request);
@@ -84,10 +83,11 @@ final class HttpExchange extends DefaultBHttpClientConnection {
   }
 
   private Response receive() throws HttpException, IOException {
-    HttpResponse response = receiveResponseHeader();
-    int status = response.getStatusLine().getStatusCode();
+    ClassicHttpResponse response = receiveResponseHeader();
+    int status = response.getCode();
     boolean keepsConnection =
-        DefaultConnectionReuseStrategy.INSTANCE.keepAlive(response, new BasicHttpContext());
+        DefaultConnectionReuseStrategy.INSTANCE.keepAlive(
+            /* request= */ null, response, HttpCoreContext.create());
     if (status == HttpStatus.SC_NO_CONTENT || status == HttpStatus.SC_NOT_MODIFIED) {
       return new Response(status, InputStream.nullInputStream(), keepsConnection);
     }

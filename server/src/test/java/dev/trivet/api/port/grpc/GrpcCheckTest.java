@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 final class GrpcCheckTest {
   @Test
   void anotherVersionIsRejected() {
-    assertThatThrownBy(() -> GrpcCheck.require("1.86.0", List.of()))
-        .hasMessageContaining("tested only with grpc-java 1.85.0, but found version 1.86.0");
+    assertThatThrownBy(() -> GrpcCheck.require("1.87.0", List.of()))
+        .hasMessageContaining("tested only with grpc-java 1.86.0, but found version 1.87.0");
   }
 
   @Test

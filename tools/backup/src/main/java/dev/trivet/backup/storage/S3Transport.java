@@ -21,8 +21,8 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.TlsTrustManagersProvider;
-import software.amazon.awssdk.http.apache.ApacheHttpClient;
-import software.amazon.awssdk.http.apache.ProxyConfiguration;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
 import software.amazon.awssdk.http.auth.spi.signer.SignRequest;
 import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
@@ -95,7 +95,7 @@ public final class S3Transport implements AutoCloseable {
             : AwsSessionCredentialsIdentity.create(
                 endpoint.accessKeyId(), endpoint.secretKey(), endpoint.sessionToken());
     this.http =
-        ApacheHttpClient.builder()
+        Apache5HttpClient.builder()
             .tlsTrustManagersProvider(trust)
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(retries.limits().stall())

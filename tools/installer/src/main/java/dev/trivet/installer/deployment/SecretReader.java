@@ -62,7 +62,7 @@ public final class SecretReader {
       }
       Map<String, String> contents = new HashMap<>();
       ids.keySet().forEach(name -> contents.put(name, run(program, session.manager(), task, name)));
-      return contents;
+      return Map.copyOf(contents);
     }
   }
 
