@@ -84,6 +84,19 @@ final class LauncherIT {
         .doesNotContain("GetCommand", "ServeCommand", "TrivetClient");
   }
 
+  @Test
+  void aTransferHashesWithNativeCodeAndTakesItsClassesFromTheArchive() throws Exception {
+    String script =
+        """
+        echo text | TRIVET_JVM_OPTIONS=-Xlog:class+load trivet blob cp --create-bucket - trivet:native/a |
+          grep -E 'BlobCpCommand |OpenSSLMessageDigestJDK|GetCommand '
+        """;
+
+    assertThat(run(Map.of(), script))
+        .contains("BlobCpCommand source: shared objects file", "OpenSSLMessageDigestJDK$SHA256")
+        .doesNotContain("GetCommand");
+  }
+
   @ParameterizedTest
   @CsvSource({"get present, GetCommand", "blob ls, BlobCommand"})
   void aCommandLoadsNoOtherCommandsClassWhateverTheEnvironmentSets(String command, String own)

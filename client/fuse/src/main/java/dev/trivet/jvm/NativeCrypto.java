@@ -18,8 +18,8 @@ public final class NativeCrypto {
       // Returns only if there is nothing to change, so the warning is printed once.
       QuickCompiler.maybeRestartWithout();
       System.err.printf(
-          "trivet: failed to load the native cryptography library (%s), so TLS is slow until the"
-              + " JVM has warmed up; the directory %s must be writable and allow programs to run%n",
+          "trivet: failed to load the native cryptography library (%s), so encryption and"
+              + " checksums are slower; the directory %s must be writable and allow programs to run%n",
           e.toString().lines().findFirst().orElse(""), System.getProperty("java.io.tmpdir"));
     }
   }

@@ -1,6 +1,7 @@
 package dev.trivet.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.common.Digests;
@@ -81,8 +82,8 @@ final class BlobUpload {
           break;
         }
         digest.update(bytes);
-        wasTaken =
-            call.send(PutBlobRequest.newBuilder().setData(ByteString.copyFrom(bytes)).build());
+        ByteString data = UnsafeByteOperations.unsafeWrap(bytes);
+        wasTaken = call.send(PutBlobRequest.newBuilder().setData(data).build());
         sentBytes += bytes.length;
         if (wasTaken && sentBytes > furthestBytes) {
           furthestBytes = sentBytes;

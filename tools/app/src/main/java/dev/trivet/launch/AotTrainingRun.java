@@ -39,6 +39,7 @@ import java.util.regex.Pattern;
  */
 public final class AotTrainingRun {
   private static final String TLS_NODE = "tls";
+  private static final String COMMAND_FILES = "commands";
 
   /**
    * The lines of a class list that make the JVM link picocli's classes while it writes an archive.
@@ -105,7 +106,8 @@ public final class AotTrainingRun {
           List.of(
               founders.getFirst().addresses().client(),
               single.addresses().client(),
-              authority.toString()));
+              authority.toString(),
+              directory.resolve(COMMAND_FILES).toString()));
       List<String> arguments =
           new ArrayList<>(
               List.of(
@@ -127,6 +129,7 @@ public final class AotTrainingRun {
         Directories.deleteTree(directory.resolve(initialMember.name()));
       }
       Directories.deleteTree(directory.resolve(TLS_NODE));
+      Directories.deleteTree(directory.resolve(COMMAND_FILES));
     }
   }
 

@@ -10,10 +10,30 @@ import dev.trivet.store.NativeLibrary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine;
 
 /** The distribution's entry point: the client commands, the node and the demo. */
 public final class Main {
+  /** The commands that encrypt or hash much data, which the quick compiler does slowly. */
+  static final List<String> TRANSFERS =
+      List.of(
+          "backup",
+          "blob cat",
+          "blob cp",
+          "blob sync",
+          "bucket import",
+          "snapshot",
+          "standby follow",
+          "swarm adopt",
+          "swarm rebuild",
+          "swarm restore",
+          "volume export",
+          "volume files cat",
+          "volume files cp",
+          "volume files history",
+          "volume import");
+
   private Main() {}
 
   public static void main(String[] arguments) {
@@ -31,11 +51,22 @@ public final class Main {
       CompilerPriority.lower();
       Thread.setDefaultUncaughtExceptionHandler(Main::exitIfOutOfMemory);
     }
+    // Loading the library takes as long as building the command.
+    CompletableFuture<Void> crypto =
+        isTransfer(arguments)
+            ? CompletableFuture.runAsync(NativeCrypto::install, task -> new Thread(task).start())
+            : CompletableFuture.completedFuture(null);
     CommandLine commands = commandLineFor(arguments);
+    crypto.join();
     if (!isServe && !isMount) {
       MemoryGuard.install(commands, arguments);
     }
     System.exit(Cli.execute(commands, arguments));
+  }
+
+  static boolean isTransfer(String... arguments) {
+    String typed = String.join(" ", Cli.commandWords(arguments)) + " ";
+    return TRANSFERS.stream().anyMatch(command -> typed.startsWith(command + " "));
   }
 
   /** The JVM's own flag covers only the heap, not direct buffers or new threads. */

@@ -75,9 +75,7 @@ public final class Cli {
    * @param all the root with every subcommand, for the help, completion and an unknown name
    */
   public static CommandLine commandLineFor(Supplier<CommandLine> all, String... arguments) {
-    List<String> words = List.of(withoutShorthand(arguments));
-    int start = Math.min(commandIndex(arguments), words.size());
-    CommandLine named = CommandIndex.build(words.subList(start, words.size()));
+    CommandLine named = CommandIndex.build(commandWords(arguments));
     return named == null ? all.get() : commandLine(List.of(named));
   }
 
@@ -167,6 +165,12 @@ public final class Cli {
   public static String commandName(String... arguments) {
     int at = commandIndex(arguments);
     return at < arguments.length ? arguments[at] : "";
+  }
+
+  /** The arguments from the top-level command on. */
+  public static List<String> commandWords(String... arguments) {
+    List<String> words = List.of(withoutShorthand(arguments));
+    return words.subList(Math.min(commandIndex(arguments), words.size()), words.size());
   }
 
   private static int commandIndex(String[] arguments) {

@@ -108,13 +108,14 @@ public final class MultipartUploads {
       call.start();
       boolean isOpen = call.send(UploadPartRequest.newBuilder().setHeader(name).build());
       while (isOpen) {
-        byte[] bytes = content.readNBytes(MESSAGE_BYTES);
-        if (bytes.length == 0) {
+        byte[] bytes = new byte[MESSAGE_BYTES];
+        int length = content.readNBytes(bytes, 0, bytes.length);
+        if (length == 0) {
           call.halfClose();
           break;
         }
-        md5.update(bytes);
-        ByteString data = UnsafeByteOperations.unsafeWrap(bytes);
+        md5.update(bytes, 0, length);
+        ByteString data = UnsafeByteOperations.unsafeWrap(bytes, 0, length);
         isOpen = call.send(UploadPartRequest.newBuilder().setData(data).build());
       }
       Part part = call.receive(isOpen);

@@ -41,9 +41,6 @@ final class Envelope {
   private static final int TAG_BYTES = 16;
   private static final int CRC_BYTES = 4;
 
-  /** The JDK switches to AES instructions only after many calls, so the calls are kept small. */
-  private static final int CIPHER_STEP_BYTES = 4096;
-
   private final @Nullable RepositoryKey key;
   private final SecureRandom random = new SecureRandom();
 
@@ -88,15 +85,11 @@ final class Envelope {
     } else {
       byte[] nonce = new byte[NONCE_BYTES];
       random.nextBytes(nonce);
-      int end = out.put(nonce).position();
+      int start = out.put(nonce).position();
       try {
-        Cipher cipher = cipher(Cipher.ENCRYPT_MODE, key, name, file);
-        for (int at = 0; at < payload.length; at += CIPHER_STEP_BYTES) {
-          end +=
-              cipher.update(
-                  payload, at, Math.min(CIPHER_STEP_BYTES, payload.length - at), file, end);
-        }
-        var _ = cipher.doFinal(file, end);
+        var _ =
+            cipher(Cipher.ENCRYPT_MODE, key, name, file)
+                .doFinal(payload, 0, payload.length, file, start);
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every JDK has AES-GCM", e);
       }

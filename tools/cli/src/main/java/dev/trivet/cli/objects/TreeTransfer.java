@@ -29,6 +29,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,17 @@ final class TreeTransfer {
     void run(String name) throws IOException;
   }
 
-  private static final int PARALLEL = 8;
+  private interface Transfer {
+    Manifest run() throws IOException;
+  }
+
+  /** Small files are faster the more of them share a commit. */
+  private static final int PARALLEL = 32;
+
+  /** On a slow link, each of many large transfers would reach its time limit. */
+  private static final int PARALLEL_LARGE = 8;
+
+  private static final long LARGE_BYTES = 1 << 20;
 
   /** Errors of one object. Any other would hit all that follow, and so ends the transfer. */
   private static final Set<ErrorCode> OF_ONE_OBJECT =
@@ -73,8 +84,10 @@ final class TreeTransfer {
   private final String prefix;
   private final LocalTree tree;
   private final ProgressBar progress;
+  private final Semaphore largeTransfers = new Semaphore(PARALLEL_LARGE);
 
-  @GuardedBy("this") private final TransferSummary.Builder summary = TransferSummary.newBuilder();
+  @GuardedBy("this")
+  private final TransferSummary.Builder summary = TransferSummary.newBuilder();
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {
@@ -161,16 +174,17 @@ final class TreeTransfer {
   }
 
   private void upload(String name, @Nullable Manifest old) throws IOException {
-    if (!Files.readAttributes(
-            tree.root().resolve(name), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
-        .isRegularFile()) {
+    BasicFileAttributes found =
+        Files.readAttributes(
+            tree.root().resolve(name), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+    if (!found.isRegularFile()) {
       throw new IOException("a bucket cannot hold a symbolic link or a special file");
     }
     Path file = tree.resolve(name);
     if (old != null && isUnchanged(file, old)) {
       return;
     }
-    long size = Files.size(file);
+    long size = found.size();
     if (!options.isDryRun()) {
       PutBlobHeader header =
           PutBlobHeader.newBuilder()
@@ -178,10 +192,8 @@ final class TreeTransfer {
               .setKey(prefix + name)
               .setContentType(ContentTypes.of(name, options.contentType()))
               .build();
-      size =
-          new FileUpload(blobs, header, options.partBytes())
-              .put(file, progress::counting)
-              .getSizeBytes();
+      FileUpload upload = new FileUpload(blobs, header, options.partBytes());
+      size = transfer(size, () -> upload.put(file, progress::counting)).getSizeBytes();
     }
     copied("upload", name, size);
   }
@@ -262,11 +274,24 @@ final class TreeTransfer {
               files,
               file,
               /* isPrivate= */ false,
-              out -> blobs.get(bucket, prefix + name, progress.counting(out)),
+              out ->
+                  transfer(
+                      listed.getSizeBytes(),
+                      () -> blobs.get(bucket, prefix + name, progress.counting(out))),
               (part, got) ->
                   Files.setLastModifiedTime(part, FileTime.fromMillis(got.getModifiedMillis())));
     }
     copied("download", name, object.getSizeBytes());
+  }
+
+  private Manifest transfer(long sizeBytes, Transfer transfer) throws IOException {
+    int permits = sizeBytes > LARGE_BYTES ? 1 : 0;
+    largeTransfers.acquireUninterruptibly(permits);
+    try {
+      return transfer.run();
+    } finally {
+      largeTransfers.release(permits);
+    }
   }
 
   /** S3 tools represent a directory as an empty object whose key ends with a slash. */
