@@ -677,7 +677,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
-            <sourceFileExcludes><exclude>**/internal/**</exclude></sourceFileExcludes>
+            <excludePackageNames>*.internal:*.internal.*</excludePackageNames>
             <!-- The jars have module names, but no descriptors. -->
             <legacyMode>true</legacyMode>
             <doclint>none</doclint>
