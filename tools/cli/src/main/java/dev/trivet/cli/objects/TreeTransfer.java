@@ -86,8 +86,7 @@ final class TreeTransfer {
   private final ProgressBar progress;
   private final Semaphore largeTransfers = new Semaphore(PARALLEL_LARGE);
 
-  @GuardedBy("this")
-  private final TransferSummary.Builder summary = TransferSummary.newBuilder();
+  @GuardedBy("this") private final TransferSummary.Builder summary = TransferSummary.newBuilder();
 
   private TreeTransfer(
       Blobs blobs, Output output, Options options, BlobAddress place, LocalTree tree) {
