@@ -4,6 +4,7 @@ import dev.trivet.backup.format.Salvaged;
 import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.StoredFile;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.parallel.Background;
 import dev.trivet.proto.backup.ExtentSize;
 import dev.trivet.tree.TreeFile;
 import java.io.IOException;
@@ -18,7 +19,7 @@ final class ExtentPieces {
 
   private final Salvage salvage;
   private final Progress progress;
-  private final SequencedMap<Key, Salvaged> recent = new LinkedHashMap<>();
+  private final SequencedMap<Key, Background<Salvaged>> recent = new LinkedHashMap<>();
 
   ExtentPieces(Salvage salvage, Progress progress) {
     this.salvage = salvage;
@@ -35,8 +36,13 @@ final class ExtentPieces {
           "the backup refers to data that its index does not list");
     }
     for (long done = 0; done < length; ) {
-      Salvaged piece = piece(new Key(extent, (int) ((start + done) / StoredFile.PIECE_BYTES)));
+      Background<Salvaged> loading =
+          piece(new Key(extent, (int) ((start + done) / StoredFile.PIECE_BYTES)));
       int from = (int) ((start + done) % StoredFile.PIECE_BYTES);
+      if (from + length - done > StoredFile.PIECE_BYTES) {
+        prefetch(extent, start + done + StoredFile.PIECE_BYTES - from);
+      }
+      Salvaged piece = loading.await();
       int count = (int) Math.min(piece.bytes().size() - from, length - done);
       if (piece.lost().overlaps(from, count)) {
         throw ErrorCode.REPOSITORY_DAMAGED.exception(piece.problem());
@@ -47,9 +53,17 @@ final class ExtentPieces {
     }
   }
 
-  private Salvaged piece(Key wanted) {
-    Salvaged cached = recent.get(wanted);
-    Salvaged piece = cached == null ? salvage.piece(wanted.extent(), wanted.number()) : cached;
+  /** Begins to load the piece with this byte, which will be read next. */
+  void prefetch(ExtentSize extent, long offset) {
+    if (offset < extent.getSizeBytes()) {
+      var _ = piece(new Key(extent, (int) (offset / StoredFile.PIECE_BYTES)));
+    }
+  }
+
+  private Background<Salvaged> piece(Key wanted) {
+    Background<Salvaged> piece =
+        recent.computeIfAbsent(
+            wanted, _ -> Background.start(() -> salvage.piece(wanted.extent(), wanted.number())));
     recent.putLast(wanted, piece);
     if (recent.size() > CACHED_PIECES) {
       recent.pollFirstEntry();

@@ -170,8 +170,18 @@ final class SavedTree {
                 .add(slice);
           }
         }
-        for (List<Slice> ofExtent : byExtent.values()) {
-          ofExtent.sort(Comparator.comparingLong(slice -> slice.getExtent().getOffset()));
+        byExtent
+            .values()
+            .forEach(ofExtent ->
+                ofExtent.sort(Comparator.comparingLong(slice -> slice.getExtent().getOffset())));
+        PeekingIterator<List<Slice>> extents =
+            Iterators.peekingIterator(byExtent.values().iterator());
+        while (extents.hasNext()) {
+          List<Slice> ofExtent = extents.next();
+          if (extents.hasNext()) {
+            Slice following = extents.peek().getFirst();
+            pieces.prefetch(extentOf(following), following.getExtent().getOffset());
+          }
           for (Slice slice : ofExtent) {
             copy(slice, slice.getOffset(), endOf(slice), sink);
           }
@@ -185,6 +195,12 @@ final class SavedTree {
     return slice.getOffset() + slice.getLength();
   }
 
+  /** One without bytes if the index does not list it. */
+  private ExtentSize extentOf(Slice slice) {
+    ExtentSize extent = volume.extent(slice.getExtent().getExtentId());
+    return extent == null ? ExtentSize.getDefaultInstance() : extent;
+  }
+
   /** Passes on the part of a slice between two offsets of its file. */
   private void copy(Slice slice, long from, long to, TreeFile.Sink sink) throws IOException {
     long skipped = from - slice.getOffset();
@@ -193,9 +209,8 @@ final class SavedTree {
       progress.advance(to - from);
       return;
     }
-    ExtentSize extent = volume.extent(slice.getExtent().getExtentId());
     pieces.read(
-        extent == null ? ExtentSize.getDefaultInstance() : extent,
+        extentOf(slice),
         slice.getExtent().getOffset() + skipped,
         to - from,
         (offset, bytes) -> sink.accept(from + offset, bytes));
