@@ -190,7 +190,7 @@ public final class S3Transport implements AutoCloseable {
     if (body != null && body.length > UNANNOUNCED_BYTES) {
       signed.putHeader("Expect", "100-continue");
     }
-    return signed.putHeader("User-Agent", "trivet").build();
+    return new VerbatimRequest(signed.putHeader("User-Agent", "trivet").build());
   }
 
   /** The libraries' own texts for some failures name Java classes. */

@@ -151,6 +151,21 @@ final class S3StorageTest {
     }
   }
 
+  @Test
+  void slashesInARowAreSentAsTheyWereSigned() {
+    List<String> paths = new CopyOnWriteArrayList<>();
+    script.add(exchange -> {
+      paths.add(exchange.getRequestURI().getRawPath());
+      reply(200, "abc", "ETag", "e").handle(exchange);
+    });
+
+    try (Storage storage = open(QUICK)) {
+      assertThat(storage.get("a//b///c")).hasSize(3);
+    }
+
+    assertThat(paths).containsExactly("/bucket/a//b///c");
+  }
+
   private Storage open(Retries.Limits limits) {
     URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     return new S3Storage(
