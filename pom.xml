@@ -45,7 +45,8 @@
     <!-- Not 3.3.1: see "Upgrading Ratis" in docs/design/ratis.md. -->
     <ratis.version>3.3.0</ratis.version>
     <rocksdb.version>11.14.0</rocksdb.version>
-    <grpc.version>1.86.0</grpc.version>
+    <!-- Not 1.86: it fails with the Netty of Spring Boot 3.5, which the client supports. -->
+    <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- A runtime rejects code from a newer generator, so this is the oldest runtime that the client supports. Micronaut 4 sets it. -->
     <protobuf.generator.version>3.25.8</protobuf.generator.version>

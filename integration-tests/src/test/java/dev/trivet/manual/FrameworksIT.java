@@ -44,7 +44,7 @@ final class FrameworksIT {
   /** Keep docs/how-to/java-frameworks.md in step. */
   private static final Map<String, String> BOMS =
       Map.of(
-          "spring-boot-current", BOOT + "4.2.0",
+          "spring-boot-current", BOOT + "4.2.1",
           "spring-boot-previous", BOOT + "4.1.0",
           "spring-boot-3", BOOT + "3.5.16",
           "quarkus", "io.quarkus:quarkus-bom:3.33.2",
@@ -64,7 +64,7 @@ final class FrameworksIT {
       modules.append(writeModule(each.getKey(), each.getValue(), ""));
     }
     String jetty = "<groupId>org.eclipse.jetty</groupId><artifactId>jetty-server</artifactId>";
-    modules.append(writeModule("jetty", BOOT + "4.2.0", "<dependency>" + jetty + "</dependency>"));
+    modules.append(writeModule("jetty", BOOT + "4.2.1", "<dependency>" + jetty + "</dependency>"));
     Files.writeString(
         directory.resolve("pom.xml"),
         "<project><modelVersion>4.0.0</modelVersion>%s<packaging>pom</packaging><modules>%s</modules></project>"
