@@ -92,9 +92,10 @@ final class ScheduledBackupTest {
   }
 
   private static boolean isPausing(Thread thread) {
-    List<String> methods =
-        Stream.of(thread.getStackTrace()).map(StackTraceElement::getMethodName).toList();
-    return Collections.indexOfSubList(methods, List.of("sleep", "call")) >= 0;
+    List<String> classes =
+        Stream.of(thread.getStackTrace()).map(StackTraceElement::getClassName).toList();
+    List<String> sleeps = List.of("java.lang.Thread", "dev.trivet.cli.backup.BackupCreateCommand");
+    return Collections.indexOfSubList(classes, sleeps) >= 0;
   }
 
   private String lineOf(ServiceCommand command) throws IOException {

@@ -186,7 +186,7 @@ final class HowToIT {
                 "volume-files.md",
                 "Copy files in",
                 "List, print and copy out",
-                "Remove and restore")
+                "Find an earlier version")
             + commands("migrate-volumes.md", "Export a volume"));
 
     assertThat(home.resolve("out/index.html")).hasContent("home");
