@@ -1,6 +1,7 @@
 package dev.trivet.api.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.trivet.Inbox;
 import dev.trivet.api.ApiCluster;
@@ -29,6 +30,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(60)
 @ExtendWith(ApiCluster.Shared.class)
 final class HealthPagesTest {
+  private static final String READY = "ok\n";
+  private static final String HEALTHY = "{\"health\":\"true\",\"reason\":\"\"}";
+
   private final HttpClient http = HttpClient.newHttpClient();
   private final ApiCluster cluster;
 
@@ -41,8 +45,8 @@ final class HealthPagesTest {
     String node = cluster.follower(0).self.clientAddress();
 
     assertThat(get(node, "/livez").statusCode()).isEqualTo(200);
-    assertThat(get(node, "/readyz").body()).isEqualTo("ok\n");
-    assertThat(get(node, "/health").body()).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
+    awaitPage(node, "/readyz", 200, READY);
+    awaitPage(node, "/health", 200, HEALTHY);
     assertThat(get(node, "/version").body())
         // Patroni takes these two apart and reads numbers.
         .containsPattern("\"etcdserver\":\"3\\.5\\.[0-9]+\"")
@@ -50,22 +54,19 @@ final class HealthPagesTest {
   }
 
   @Test
-  void aNodeThatLacksAnExtentIsReadyOnlyWithoutTheDataCheck() throws Exception {
+  void aNodeThatLacksAnExtentIsReadyOnlyWithoutTheDataCheck() {
     ApiNode node = cluster.follower(0);
     String address = node.self.clientAddress();
     byte[] extent = new byte[ExtentId.BYTES];
     node.store.putLocal(Table.MISSING, extent, new byte[] {1});
     try {
-      HttpResponse<String> response = get(address, "/readyz?data=true");
-      assertThat(response.statusCode()).isEqualTo(503);
-      assertThat(response.body()).isEqualTo("not ready: still copying data\n");
-      assertThat(get(address, "/readyz").statusCode()).isEqualTo(200);
+      awaitPage(address, "/readyz?data=true", 503, "not ready: still copying data\n");
+      awaitPage(address, "/readyz", 200, READY);
     } finally {
       node.store.deleteLocal(Table.MISSING, extent);
     }
     // Other tests may have left followers without an extent.
-    assertThat(get(cluster.leader().self.clientAddress(), "/readyz?data=true").statusCode())
-        .isEqualTo(200);
+    awaitPage(cluster.leader().self.clientAddress(), "/readyz?data=true", 200, READY);
   }
 
   @Test
@@ -129,15 +130,27 @@ final class HealthPagesTest {
       assertThat(refused.statusCode()).isEqualTo(503);
       assertThat(refused.body())
           .isEqualTo("{\"health\":\"false\",\"reason\":\"ALARM " + alarm + "\"}");
-      assertThat(get(node, "/health?exclude=" + alarm).statusCode()).isEqualTo(200);
-      assertThat(get(node, "/readyz").body())
-          .isEqualTo(
-              alarm == AlarmType.CORRUPT ? "not ready: etcdserver: corrupt cluster\n" : "ok\n");
+      awaitPage(node, "/health?exclude=" + alarm, 200, HEALTHY);
+      if (alarm == AlarmType.CORRUPT) {
+        awaitPage(node, "/readyz", 503, "not ready: etcdserver: corrupt cluster\n");
+      } else {
+        awaitPage(node, "/readyz", 200, READY);
+      }
     } finally {
       set(alarm, AlarmRequest.AlarmAction.DEACTIVATE);
     }
-    assertThat(get(node, "/health").statusCode()).isEqualTo(200);
-    assertThat(get(node, "/readyz").statusCode()).isEqualTo(200);
+    awaitPage(node, "/health", 200, HEALTHY);
+    awaitPage(node, "/readyz", 200, READY);
+  }
+
+  /** These pages give a read one second, which a node on a busy disk may exceed. */
+  private void awaitPage(String node, String path, int status, String body) {
+    await()
+        .atMost(ApiCluster.PATIENCE)
+        .untilAsserted(() ->
+            assertThat(get(node, path))
+                .extracting(HttpResponse::statusCode, HttpResponse::body)
+                .containsExactly(status, body));
   }
 
   private void set(AlarmType alarm, AlarmRequest.AlarmAction action) {
