@@ -45,7 +45,9 @@ import org.slf4j.LoggerFactory;
  *   <li>stops a learner's {@link LearnerTimer timer} before its promotion;
  *   <li>keeps {@link DemotedVoters} running;
  *   <li>corrects the commit index of a request without a previous entry, for which Ratis commits
- *       one entry too many, possibly another leader's.
+ *       one entry too many, possibly another leader's;
+ *   <li>corrects the commit index of a response, in which Ratis repeats the leader's although it
+ *       has committed only the entries that it has synced.
  * </ul>
  */
 public final class RaftRpcGuard implements InvocationHandler {
@@ -177,8 +179,18 @@ public final class RaftRpcGuard implements InvocationHandler {
     votes.sync();
     return response.thenCompose(reply ->
         reply.getResult() == AppendResult.SUCCESS
-            ? votes.whenOnDisk(request.getLeaderTerm()).thenApply(_ -> reply)
+            ? votes
+                .whenOnDisk(request.getLeaderTerm())
+                .thenApply(_ -> withOwnCommit(reply, division))
             : CompletableFuture.completedFuture(reply));
+  }
+
+  private static AppendEntriesReplyProto withOwnCommit(
+      AppendEntriesReplyProto reply, RaftServer.Division division) {
+    long commit = division.getRaftLog().getLastCommittedIndex();
+    return reply.getFollowerCommit() <= commit
+        ? reply
+        : reply.toBuilder().setFollowerCommit(commit).build();
   }
 
   /** If this throws, the leader resends the snapshot. */

@@ -322,8 +322,16 @@ final class StreamingAppender extends CatchUpAppender {
   }
 
   private boolean isNewsDue() {
-    long commit = getRaftLog().getLastCommittedIndex();
+    long commit = syncedPartOf(getRaftLog().getLastCommittedIndex());
     return getFollower().getCommitIndex() < commit && commitIndexNotifier.isLate(commit);
+  }
+
+  /**
+   * How far a heartbeat is sure to raise the follower's commit index. Ratis commits only the
+   * entries that it has synced, and forgets the rest of the index.
+   */
+  private long syncedPartOf(long commit) {
+    return Math.min(commit, getFollower().getMatchIndex());
   }
 
   /**
@@ -342,14 +350,15 @@ final class StreamingAppender extends CatchUpAppender {
       return false;
     }
     int count = request.getEntriesCount();
-    if (count > 0) {
+    if (count == 0) {
+      var _ = commitIndexNotifier.next(syncedPartOf(request.getLeaderCommit()), 0);
+    } else {
       getFollower().increaseNextIndex(request.getEntries(count - 1).getIndex() + 1);
-    }
-    long commit =
-        commitIndexNotifier.next(
-            request.getLeaderCommit(), count == 0 ? 0 : request.getSerializedSize());
-    if (commit < request.getLeaderCommit()) {
-      request = request.toBuilder().setLeaderCommit(commit).build();
+      long commit =
+          commitIndexNotifier.next(request.getLeaderCommit(), request.getSerializedSize());
+      if (commit < request.getLeaderCommit()) {
+        request = request.toBuilder().setLeaderCommit(commit).build();
+      }
     }
     getFollower().updateLastRpcSendTime(count == 0);
     to.send(request);
