@@ -85,6 +85,24 @@ final class DistributionIT {
         .isEqualTo(System.getProperty("java.home"));
   }
 
+  @Test
+  void anArchiveThatWasUnpackedOverAnotherReleaseDoesNotRun() throws Exception {
+    TestDistribution.install(home);
+    Path libraries = home.resolve("lib");
+    Files.delete(libraries);
+    Files.createDirectory(libraries);
+    for (Path jar : jars()) {
+      Files.createSymbolicLink(libraries.resolve(jar.getFileName()), jar.toRealPath());
+    }
+    assertThat(run("./trivet version; echo exit $?")).endsWith("exit 0");
+
+    Files.createFile(libraries.resolve("trivet-proto-0.6.0.jar"));
+
+    assertThat(run("./trivet version; echo exit $?"))
+        .contains("several releases", "into an empty directory")
+        .endsWith("exit 1");
+  }
+
   private static List<Path> jars() throws IOException {
     try (Stream<Path> files = Files.list(TestDistribution.LIBRARIES)) {
       return files.filter(file -> file.toString().endsWith(".jar")).toList();
