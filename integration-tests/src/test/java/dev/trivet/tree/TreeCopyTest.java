@@ -11,6 +11,7 @@ import com.google.common.collect.Multiset;
 import com.google.common.graph.Traverser;
 import com.google.common.hash.Hashing;
 import com.google.common.io.Closer;
+import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import dev.trivet.archive.TarReader;
 import dev.trivet.archive.TarWriter;
@@ -19,6 +20,7 @@ import dev.trivet.backup.repository.Progress;
 import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.DirectoryStorage;
+import dev.trivet.backup.storage.Storage;
 import dev.trivet.localio.RawPaths;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryRequest;
@@ -39,15 +41,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -131,6 +136,27 @@ final class TreeCopyTest {
         .isEqualTo(describe(new TreeWalk(model), Set.of()));
     assertThat(requests).hasValueBetween(500, 1500);
     var _ = node.client.volumes().delete("many", true);
+  }
+
+  @Test
+  void aBackupOfFilesThatWereNotWrittenByNameIsReadAboutOnce() throws IOException {
+    List<ModelFile> directories = new ArrayList<>(ModelFile.uniform(300).children());
+    Collections.shuffle(directories, new Random(1));
+    ModelFile model = ModelFile.plain("", Modes.DIRECTORY | 0755, ByteString.EMPTY, directories);
+    node.fill("shuffled", new TreeWalk(model));
+    var _ = node.run("backup create --no-encryption --repo " + directory.resolve("shuffled.repo"));
+    var _ = node.client.volumes().delete("shuffled", true);
+    AtomicLong read = new AtomicLong();
+
+    try (Closer closer = Closer.create()) {
+      BackupFiles.Tree saved = backup(metered(repositoryOf("shuffled"), read), "shuffled", closer);
+
+      assertThat(describe(new TreeWalk(saved.root(true)), Set.of()))
+          .isEqualTo(describe(new TreeWalk(model), Set.of()));
+      long size = 300 * 20 * 4096;
+      assertThat(read).hasValueBetween(size, size * 3 / 2);
+      assertThat(saved.root(false).list().next().name().toStringUtf8()).isEqualTo("d0");
+    }
   }
 
   @Test
@@ -276,20 +302,36 @@ final class TreeCopyTest {
             closer.register(session::close);
             yield new TreeWalk(SessionTree.root(session, true));
           }
-          case BACKUP -> {
-            Repository repository =
-                Repository.open(
-                    new DirectoryStorage(directory.resolve(name + ".repo")),
-                    new Repository.Options(null, new RateLimit(0), Duration.ZERO, new Silent()));
-            BackupFiles files = new BackupFiles(repository);
-            closer.register(files::close);
-            BackupSummary backup = repository.backups().getBackups(0);
-            yield new TreeWalk(closer.register(files.open(backup, name)).root());
-          }
+          case BACKUP -> new TreeWalk(backup(repositoryOf(name), name, closer).root(true));
           case TAR ->
               new TarReader(
                   closer.register(Files.newInputStream(directory.resolve(name + ".tar"))), 0);
           case DIRECTORY -> new TreeWalk(LocalFile.named(directory.resolve(name)));
+        });
+  }
+
+  private static Storage repositoryOf(String name) {
+    return new DirectoryStorage(directory.resolve(name + ".repo"));
+  }
+
+  private static BackupFiles.Tree backup(Storage storage, String name, Closer closer) {
+    Repository repository =
+        Repository.open(
+            storage, new Repository.Options(null, new RateLimit(0), Duration.ZERO, new Silent()));
+    BackupFiles files = new BackupFiles(repository);
+    closer.register(files::close);
+    BackupSummary backup = repository.backups().getBackups(0);
+    return closer.register(files.open(backup, name));
+  }
+
+  /** Adds the bytes of all reads to a sum. */
+  private static Storage metered(Storage storage, AtomicLong sum) {
+    return Reflection.newProxy(
+        Storage.class,
+        (_, method, arguments) -> {
+          Object result = method.invoke(storage, arguments);
+          sum.addAndGet(result instanceof byte[] bytes ? bytes.length : 0);
+          return result;
         });
   }
 

@@ -21,15 +21,16 @@ public final class BackupFiles implements AutoCloseable {
   /** The files of one volume in one backup. Their lost data fails a read. */
   public static final class Tree implements Closeable {
     private final SavedVolume volume;
-    private final TreeFile root;
+    private final SavedTree files;
 
-    private Tree(SavedVolume volume, TreeFile root) {
+    private Tree(SavedVolume volume, SavedTree files) {
       this.volume = volume;
-      this.root = root;
+      this.files = files;
     }
 
-    public TreeFile root() {
-      return root;
+    /** Lists directories by name, unless the content of their files will be read. */
+    public TreeFile root(boolean wantsContent) {
+      return files.root(wantsContent);
     }
 
     @Override
@@ -66,7 +67,7 @@ public final class BackupFiles implements AutoCloseable {
         throw ErrorCode.REPOSITORY_DAMAGED.exception(
             source + " is damaged; 'trivet backup restore --path' restores what is left of it");
       }
-      return new Tree(volume, root(volume, Map.of()));
+      return new Tree(volume, tree(volume, Map.of()));
     } catch (RuntimeException e) {
       volume.close();
       throw e;
@@ -89,12 +90,12 @@ public final class BackupFiles implements AutoCloseable {
   }
 
   /**
-   * A volume's root directory.
+   * A volume's files.
    *
    * @param only by the inode of a directory: the names to list in it, if not all
    */
-  TreeFile root(SavedVolume volume, Map<Long, Set<ByteString>> only) {
-    return new SavedTree(volume, salvage(), repository.progress(), only).root();
+  SavedTree tree(SavedVolume volume, Map<Long, Set<ByteString>> only) {
+    return new SavedTree(volume, salvage(), repository.progress(), only);
   }
 
   Salvage salvage() {

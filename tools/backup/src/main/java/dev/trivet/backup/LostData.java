@@ -65,8 +65,10 @@ public final class LostData {
   private static void nameFiles(SavedVolume volume, DiskMap ofFiles, Consumer<String> sink) {
     Section section = volume.section();
     Traverser<SavedFile> files =
-        Traverser.forTree(
-            file -> file.isDirectory() ? () -> volume.children(file, _ -> true) : List.of());
+        Traverser.forTree(file ->
+            file.isDirectory()
+                ? () -> volume.children(file, _ -> true, /* byInode= */ false)
+                : List.of());
     for (SavedFile file : files.depthFirstPreOrder(volume.root())) {
       if (volume.lacksDataOf(file)) {
         volume.lostExtents(file).forEach(ofFiles::add);

@@ -103,7 +103,9 @@ public final class PathRestore implements AutoCloseable {
   /** Whether the paths, which the backup must have, may hold anything but directories. */
   public boolean hasFilesIn(BackupSummary backup) {
     try (SavedVolume volume = volumeOf(backup);
-        TreeWalk walk = new TreeWalk(files.root(volume, select(backup, volume)))) {
+        TreeWalk walk =
+            new TreeWalk(
+                files.tree(volume, select(backup, volume)).root(/* wantsContent= */ false))) {
       for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
         if (!entry.isDirectory()) {
           return true;
@@ -222,7 +224,7 @@ public final class PathRestore implements AutoCloseable {
 
     /** A directory that exists keeps its attributes, except for the root of a fresh volume. */
     RestoreReport into(TreeTarget.Browsable target, boolean isFresh) throws IOException {
-      TreeFile root = files.root(volume, only);
+      TreeFile root = files.tree(volume, only).root(/* wantsContent= */ true);
       try (TreeWalk walk = new TreeWalk(root)) {
         for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
           if (!exists(target, entry)) {

@@ -48,8 +48,9 @@ final class SavedTree {
     this.only = only;
   }
 
-  TreeFile root() {
-    return new Node(volume.root());
+  /** Lists directories by name, unless the content of their files will be read. */
+  TreeFile root(boolean wantsContent) {
+    return new Node(volume.root(), wantsContent);
   }
 
   /** The backup's record of a file of this tree. */
@@ -59,14 +60,16 @@ final class SavedTree {
 
   private final class Node implements TreeFile {
     private final SavedFile saved;
+    private final boolean wantsContent;
 
     /** The slices that {@link #read} has not passed yet; null before its first call. */
     private @Nullable PeekingIterator<Slice> unread;
 
     private boolean isChecked;
 
-    Node(SavedFile saved) {
+    Node(SavedFile saved, boolean wantsContent) {
       this.saved = saved;
+      this.wantsContent = wantsContent;
     }
 
     @Override
@@ -88,14 +91,15 @@ final class SavedTree {
     public Listing list() {
       Set<ByteString> names = only.get(saved.inode());
       Iterator<SavedFile> files =
-          volume.children(saved, name -> names == null || names.contains(name));
-      return () -> files.hasNext() ? new Node(files.next()) : null;
+          volume.children(
+              saved, name -> names == null || names.contains(name), /* byInode= */ wantsContent);
+      return () -> files.hasNext() ? new Node(files.next(), wantsContent) : null;
     }
 
     @Override
     public @Nullable TreeFile child(ByteString name) {
       SavedFile found = volume.lookup(saved, name);
-      return found == null ? null : new Node(found);
+      return found == null ? null : new Node(found, wantsContent);
     }
 
     /** Without reserved space, which reads as zeros. */

@@ -1,7 +1,9 @@
 package dev.trivet.backup;
 
+import static java.util.Comparator.comparingLong;
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.common.ByteRanges;
@@ -20,11 +22,13 @@ import dev.trivet.proto.files.XattrList;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.snapshot.SnapshotRow;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * intact only if its rows add up. Not thread-safe.
  */
 final class SavedVolume implements AutoCloseable {
+  /** A larger directory is sorted in parts of this size, which bounds the memory. */
+  private static final int SORTED_NAMES = 16_384;
+
   private final Section section;
   private final ChunkReader chunks;
   private final DiskMap extentSizes = new DiskMap();
@@ -143,12 +150,26 @@ final class SavedVolume implements AutoCloseable {
         .orElse(null);
   }
 
-  /** The files in a directory that have a wanted name. */
-  Iterator<SavedFile> children(SavedFile directory, Predicate<ByteString> isWanted) {
-    return rows("dentry", directory.inode())
-        .filter(entry -> isWanted.test(nameOf(entry)))
-        .flatMap(entry -> Stream.ofNullable(child(directory, entry)))
-        .iterator();
+  /**
+   * The files in a directory that have a wanted name.
+   *
+   * @param byInode whether to list them as they were created, and not by name. Files that were
+   *     created together share extents, so a copy in that order reads each extent about once
+   */
+  Iterator<SavedFile> children(
+      SavedFile directory, Predicate<ByteString> isWanted, boolean byInode) {
+    Stream<SnapshotRow> entries =
+        rows("dentry", directory.inode()).filter(entry -> isWanted.test(nameOf(entry)));
+    if (byInode) {
+      Comparator<SnapshotRow> order = comparingLong(entry -> DiskMap.number(entry.getValue()));
+      entries =
+          entries
+              .gather(Gatherers.windowFixed(SORTED_NAMES))
+              .flatMap(window -> window.stream().sorted(order));
+    }
+    Iterator<@Nullable SavedFile> files =
+        Iterators.transform(entries.iterator(), entry -> child(directory, entry));
+    return Iterators.filter(files, SavedFile.class);
   }
 
   /** Null for an entry that contradicts its inode, as during a rollback. So no walk has a cycle. */

@@ -141,7 +141,8 @@ final class FilesHistoryCommand extends ClientAction {
     for (BackupSummary backup : listing.getBackupsList().reversed()) {
       try (BackupFiles.Tree tree = volumes.openBackup(backup, address.volume())) {
         String source = address.volume() + "@" + backup.getId();
-        add(tree.root(), source, address.path(), backup.getTakenMillis(), backup.getClusterId());
+        TreeFile root = tree.root(/* wantsContent= */ false);
+        add(root, source, address.path(), backup.getTakenMillis(), backup.getClusterId());
       } catch (TrivetException e) {
         failed(e);
       }

@@ -146,7 +146,7 @@ final class OpenVolumes implements Closeable {
     }
     BackupFiles.Tree backup = savedVolumes.get(source);
     return backup != null
-        ? backup.root()
+        ? backup.root(wantsContent)
         : SessionTree.root(requireNonNull(sessions.get(source)), wantsContent);
   }
 
