@@ -155,7 +155,9 @@ final class TreeCopyTest {
           .isEqualTo(describe(new TreeWalk(model), Set.of()));
       long size = 300 * 20 * 4096;
       assertThat(read).hasValueBetween(size, size * 3 / 2);
-      assertThat(saved.root(false).list().next().name().toStringUtf8()).isEqualTo("d0");
+      assertThat(saved.root(false).list().next())
+          .extracting(TreeFile::name)
+          .isEqualTo(TreeEntry.bytes("d0"));
     }
   }
 
