@@ -16,6 +16,7 @@ import dev.trivet.proto.blobs.ObjectTransaction;
 import dev.trivet.proto.blobs.PutObject;
 import dev.trivet.proto.blobs.TransactionResult;
 import dev.trivet.proto.blobs.TransferStep;
+import dev.trivet.proto.blobs.UpdateObject;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
 import dev.trivet.proto.log.BucketRecord;
@@ -24,6 +25,7 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.AccessRules;
 import dev.trivet.state.auth.BucketAccess;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.keys.KeyCommands;
@@ -96,11 +98,7 @@ final class ObjectDispatch {
       case PUT -> put(command.getPut());
       case COPY -> copy(command.getCopy());
       case DELETE -> delete(command.getDelete());
-      case UPDATE -> {
-        BucketRecord bucket = bucket(command.getUpdate().getObject().getBucket());
-        access.requireWrite(bucket);
-        yield ObjectWrites.update(context, command.getUpdate(), access.mayBypassGovernance(bucket));
-      }
+      case UPDATE -> update(command.getUpdate());
       case CREATE_UPLOAD -> {
         requireWrite(command.getCreateUpload().getBucket());
         yield Uploads.create(context, command.getCreateUpload(), access.owner());
@@ -137,6 +135,17 @@ final class ObjectDispatch {
     BucketRecord bucket = bucket(command.getBucket());
     access.requireWrite(bucket);
     return ObjectWrites.delete(context, command, access.mayBypassGovernance(bucket));
+  }
+
+  private ObjectResult update(UpdateObject command) {
+    BucketRecord bucket = bucket(command.getObject().getBucket());
+    access.requireWrite(bucket);
+    if (command.hasLegalHold()
+        && !command.getLegalHold()
+        && FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_7) {
+      access.requireLiftHold(bucket);
+    }
+    return ObjectWrites.update(context, command, access.mayBypassGovernance(bucket));
   }
 
   private ObjectResult complete(CompleteUpload command) {

@@ -60,6 +60,11 @@ public final class BucketAccess {
     require(mayAdminister(bucket), "configure bucket " + bucket.getName());
   }
 
+  /** A legal hold would not protect a version from a writer who could lift it. */
+  public void requireLiftHold(BucketRecord bucket) {
+    require(mayAdminister(bucket), "lift a legal hold in bucket " + bucket.getName());
+  }
+
   public void requireNewBucket() {
     requireUser("create a bucket");
     own.requireNewBucket();

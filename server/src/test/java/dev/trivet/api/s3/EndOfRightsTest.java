@@ -17,6 +17,7 @@ import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.ListBucketsRequest;
 import dev.trivet.proto.api.ObjectsGrpc;
+import dev.trivet.proto.api.StorageAccessGrpc;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.etcd.AuthGrpc;
 import dev.trivet.proto.etcd.ElectionGrpc;
@@ -269,6 +270,53 @@ final class EndOfRightsTest {
     assertThat(errorOf(site::listBuckets)).isEqualTo("403 InvalidAccessKeyId");
     assertThat(call(root, AccessKeysGrpc.getCreateMethod(), "bucket: 'sitte'"))
         .contains("no bucket 'sitte'");
+  }
+
+  @Test
+  void aWriterPlacesALegalHoldButLiftsItOnlyIfAPolicyAllowsThat() {
+    rootS3.createBucket(create -> create.bucket("held").objectLockEnabledForBucket(true));
+    rootS3.putObject(put -> put.bucket("held").key("k"), RequestBody.fromString("evidence"));
+    var _ = addReader("writer");
+    succeed(
+        root,
+        StorageAccessGrpc.getGrantMethod(),
+        "role: 'writer' permission { kind: BUCKET name: 'held' is_writable: true }");
+    S3Client writer = node.clientOf(root, "writer");
+    S3Client application =
+        node.clientOf(createKey(CreateAccessKeyRequest.newBuilder().setBucket("held")));
+
+    setHold(writer, "ON");
+
+    assertThat(errorOf(() -> setHold(writer, "OFF"))).isEqualTo(DENIED);
+    assertThat(errorOf(() -> setHold(application, "OFF"))).isEqualTo(DENIED);
+    assertThat(
+            call(
+                TestUsers.as(node.grpc(), "writer"),
+                TransfersGrpc.getUpdateObjectMethod(),
+                "object { bucket: 'held' key: 'k' } legal_hold: false"))
+        .contains("may not lift a legal hold");
+    assertThat(holdStatus()).isEqualTo("ON");
+    rootS3.putBucketPolicy(put ->
+        put.bucket("held")
+            .policy(
+                """
+                {"Statement": [{"Effect": "Allow", "Principal": {"AWS": "writer"},
+                  "Action": "s3:PutObjectLegalHold", "Resource": "arn:aws:s3:::held/*"}]}\
+                """));
+    setHold(writer, "OFF");
+    assertThat(holdStatus()).isEqualTo("OFF");
+  }
+
+  private static void setHold(S3Client client, String status) {
+    client.putObjectLegalHold(
+        put -> put.bucket("held").key("k").legalHold(hold -> hold.status(status)));
+  }
+
+  private String holdStatus() {
+    return rootS3
+        .getObjectLegalHold(get -> get.bucket("held").key("k"))
+        .legalHold()
+        .statusAsString();
   }
 
   @Test

@@ -112,12 +112,13 @@ public final class ObjectSettings {
   }
 
   public static void putLegalHold(S3Call call) {
-    ObjectWriter writer = call.writer(S3Action.PUT_OBJECT_LEGAL_HOLD);
+    ObjectWriter placing = call.writer(S3Action.PUT_OBJECT_LEGAL_HOLD);
     boolean isOn =
         call.readXml(
             xml -> ObjectHeaders.legalHold(xml.require("Status").token(), S3Error.MALFORMED_XML),
             "LegalHold",
             "ObjectLockLegalHold");
+    ObjectWriter writer = isOn ? placing : call.writer(S3Action.LIFT_OBJECT_LEGAL_HOLD);
     apply(call, writer, UpdateObject.newBuilder().setLegalHold(isOn));
     call.respond(200);
   }

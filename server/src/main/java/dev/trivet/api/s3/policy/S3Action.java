@@ -50,6 +50,8 @@ public enum S3Action {
   PUT_OBJECT_RETENTION(Level.WRITE),
   GET_OBJECT_LEGAL_HOLD(Level.READ),
   PUT_OBJECT_LEGAL_HOLD(Level.WRITE),
+  /** A policy has no name for this: {@code s3:PutObjectLegalHold} also stands for it. */
+  LIFT_OBJECT_LEGAL_HOLD(Level.ADMINISTER),
   BYPASS_GOVERNANCE_RETENTION(Level.ADMINISTER),
   LIST_MULTIPART_UPLOAD_PARTS(Level.READ),
   ABORT_MULTIPART_UPLOAD(Level.WRITE);
@@ -79,6 +81,9 @@ public enum S3Action {
 
   /** For example {@code s3:GetObject}. Policies match it without regard to case. */
   public String policyName() {
+    if (this == LIFT_OBJECT_LEGAL_HOLD) {
+      return PUT_OBJECT_LEGAL_HOLD.policyName();
+    }
     StringBuilder name = new StringBuilder("s3:");
     for (String word : name().split("_", -1)) {
       name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
