@@ -119,7 +119,11 @@ public record DataDisk(SwarmSession session, Server server, Image image, DataDir
                     .runWithoutTimeout(session, server, image, "the data is deleted"));
   }
 
-  /** Deletes the data in the volume or directory from which the node was moved here. */
+  /**
+   * Deletes the data in the volume or directory from which the node was moved here. A volume keeps
+   * a file that names the new directory. A node rejects a directory with a foreign file, so stack
+   * files from before the move cannot start it empty.
+   */
   public void deleteFormer(String source) {
     DataDirectory.parse(source)
         .ifPresentOrElse(
@@ -132,7 +136,12 @@ public record DataDisk(SwarmSession session, Server server, Image image, DataDir
                         () ->
                             script(
                                     Map.of("/from", source),
-                                    "$b rm -rf /from/* /from/.[!.]*; $b sync /from")
+                                    """
+                                    $b rm -rf /from/* /from/.[!.]*
+                                    echo %s >/from/moved-to-a-data-disk
+                                    $b sync -f /from
+                                    """
+                                        .formatted(HostScript.quote(directory.path())))
                                 .runWithoutTimeout(session, server, image, "the data is deleted")));
   }
 
