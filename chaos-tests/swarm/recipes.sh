@@ -20,9 +20,13 @@ YAML
 docker stack deploy -c app.yml app
 END
   within 60 "the service has written to its local volume" app_has_started 1
-  printed how-to/migrate-volumes.md 'Move a swarm service' 1 | shell_on 1
-  sed -i "s/^  data: {}/$(grep '^  data: {driver' "$home/docs/how-to/migrate-volumes.md")/" "$LAB_DIR/n1/srv/root/app.yml"
-  printed how-to/migrate-volumes.md 'Move a swarm service' 2 | shell_on 1
+  shell_on 1 <<'END'
+docker service scale --detach app_web=0 && docker ps -qf volume=app_data | xargs -r docker wait
+tar -C "$(docker volume inspect -f '{{.Mountpoint}}' app_data)" --format=posix --sparse --xattrs --acls -c . | trivet volume import --owner volumes app-data -
+sed -i 's/^  data: {}/  data: {driver: trivet, name: app-data}/' app.yml
+docker stack deploy -c app.yml app
+docker service scale --detach app_web=1
+END
   within 90 "the service continues with its data" app_has_started 2
   [[ $(on 1 inspect -f '{{range .Mounts}}{{.Driver}} {{end}}' "$(container_of 1 app_web)") == *trivet* ]] || fail "the service still uses a local volume"
   on 1 stack rm app
@@ -137,7 +141,7 @@ END
   done
   recover_first_node
   recovery 'On a swarm' 3 | shell_on 1 >/dev/null
-  { recovery 'On a swarm' 4; recovery 'Check the stored data'; } | shell_on 1 || fail "the servers were not replaced"
+  { recovery 'On a swarm' 4; printed how-to/troubleshooting.md 'Data is damaged'; } | shell_on 1 || fail "the servers were not replaced"
   succeeds status
   use_installed_login
   within 60 "the key is kept" key_is 3 recovered kept
