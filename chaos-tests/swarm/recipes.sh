@@ -69,6 +69,8 @@ END
   within 120 "the scheduled backup has run" eval "[[ \$(on 1 service logs trivet-backup_backup 2>&1) == *s3://backups/production* ]]"
   within 180 "the cluster knows the schedule and a verification" eval "[[ \$(wrapped cluster status) == *'expected every 6h'*'last verification'*intact* ]]"
   within 180 "that service has made a backup" eval "[[ \$(on 1 service logs trivet-backups 2>&1) == *'backups remain'* ]]"
+  # shellcheck disable=SC2016  # the server expands it
+  [[ $(shell_on 1 <<<'. "$XDG_CONFIG_HOME/trivet/backup.env"; cd /; trivet backup ls -o value') == 2*Z-* ]] || fail "a new shell cannot list the backups"
   succeeds backup --remove
   on 1 stack rm trivet-backup
   on 1 secret rm trivet-backup-{password,key,s3}-1

@@ -115,6 +115,9 @@ final class Rebuild {
                   // Only now, or a backup without the stacks would become the newest.
                   new RepositorySetup(session, RepositoryServices.Kind.BACKUP)
                       .start(file.getBackupCommandList(), file.getBackupFilesMap());
+                  var _ =
+                      ScheduledRepository.of(file)
+                          .writeVariables(session.options().clientDirectory());
                 }
                 return new Result(id, services);
               });

@@ -101,6 +101,7 @@ abstract class RepositoryServiceCommand extends SessionCommand {
         "The first backup starts at once. To change the schedule, run it again with all options.",
         "Without --repo-key-file, it keeps the schedule's key, or makes one as backup.key.",
         "It writes trivet-recovery.json to the client directory: keep a copy of that elsewhere.",
+        "backup.env beside it has the repository's variables, for commands such as 'backup ls'.",
         "Example: trivet swarm backup --every 1h --keep-hourly 24 --keep-daily 7"
       })
   static final class Backup extends RepositoryServiceCommand {
@@ -124,7 +125,9 @@ abstract class RepositoryServiceCommand extends SessionCommand {
     @Option(names = "--no-stacks", description = "Save no stacks, and mount no Docker socket.")
     private boolean omitsStacks;
 
-    @Option(names = "--recovery-file-only", description = "Only write the recovery file again.")
+    @Option(
+        names = "--recovery-file-only",
+        description = "Only write the recovery file and backup.env again.")
     private boolean onlyWritesFile;
 
     @Option(names = "--no-encryption", description = "Make no key if none is given.")
@@ -159,6 +162,10 @@ abstract class RepositoryServiceCommand extends SessionCommand {
       }
       Path file = session.options().clientDirectory().toAbsolutePath().resolve(RecoveryFiles.NAME);
       RecoveryFiles.write(file, content, session.progress()::say);
+      Path variables =
+          ScheduledRepository.of(content.build())
+              .writeVariables(session.options().clientDirectory());
+      session.progress().say("wrote the repository's variables for other commands to " + variables);
       return file;
     }
 

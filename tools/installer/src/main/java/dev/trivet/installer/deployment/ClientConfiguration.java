@@ -82,7 +82,8 @@ public final class ClientConfiguration {
     return writePrivate(settings.resolveSibling("browser-ca.pem"), certificate);
   }
 
-  static String exports(Map<String, String> variables) {
+  /** A shell script that sets these variables. */
+  public static String exports(Map<String, String> variables) {
     return variables.entrySet().stream()
         .map(variable ->
             "export %s='%s'\n"
