@@ -216,7 +216,10 @@ final class PathRestoreIT {
             line -> assertThat(line).startsWith("LAST SEEN"),
             line -> assertThat(line).startsWith("now").endsWith(" notes:/dir/file"),
             line -> assertThat(line).endsWith(" notes@late:/dir/file"));
+    assertThat(node.attempt("volume files history notes:dir/file").err())
+        .contains("backups are not searched");
     assertFails(node.attempt("volume files history notes:never" + own), 3, "no version");
+    assertFails(offline("backup ls"), 2, "backup.env");
   }
 
   @Test

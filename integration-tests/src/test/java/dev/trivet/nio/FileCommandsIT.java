@@ -70,7 +70,8 @@ final class FileCommandsIT {
           .anyMatch(line ->
               line.matches("file +0751 +0:0 +684 KiB +1970-01-02T00:00:00Z +/srv/www/large"));
       succeed("cp -r VOLUME:srv/www/. LOCAL/back/");
-      fail("rm VOLUME:/srv/www/large", ErrorCode.VOLUME_IN_USE);
+      assertThat(fail("rm VOLUME:/srv/www/large", ErrorCode.VOLUME_IN_USE))
+          .contains("trivet swarm restore");
     }
 
     assertThat(FileProgram.tree(local.resolve("back"))).isEqualTo(FileProgram.tree(site));

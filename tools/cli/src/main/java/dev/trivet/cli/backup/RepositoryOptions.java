@@ -43,6 +43,10 @@ import picocli.CommandLine.Spec;
 
 /** The options that locate and unlock a repository. */
 public final class RepositoryOptions {
+  /** The next step for a user who has named no repository. */
+  public static final String HOW_TO_GIVE =
+      "give --repo, or for that of 'trivet swarm backup' run '. ~/.config/trivet/backup.env'";
+
   private static final int MIN_KEY_CHARS = 16;
   private static final Pattern S3 =
       Pattern.compile("(?i:s3)://([A-Za-z0-9][A-Za-z0-9._-]*)(?:/+(.*?))?/*");
@@ -133,7 +137,13 @@ public final class RepositoryOptions {
           prefix,
           new Retries(Retries.Limits.DEFAULT, note -> notes.accept(note)));
     }
-    if (text.isEmpty() || text.matches("(?i)(s3:|[a-z][a-z0-9+.-]*://).*")) {
+    if (text.isEmpty()) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              "no repository: neither --repo nor TRIVET_REPO is set"),
+          HOW_TO_GIVE);
+    }
+    if (text.matches("(?i)(s3:|[a-z][a-z0-9+.-]*://).*")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "--repo must be a directory, s3://BUCKET/PREFIX or sftp://USER@HOST/PATH, got '"
               + text

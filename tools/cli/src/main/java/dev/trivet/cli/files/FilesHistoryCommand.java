@@ -89,9 +89,7 @@ final class FilesHistoryCommand extends ClientAction {
     if (versions.isEmpty()) {
       throw new CommandFailure(
           ErrorCode.NO_ENTRY.exception("no version of " + argument + " was found"),
-          backups.isGiven()
-              ? "check the names; 'trivet volume files ls -r' finds files by a pattern"
-              : "check the names, or search the backups too with --repo");
+          "a path starts at the volume's root, not at a container's; 'trivet volume files ls -r' finds files by a pattern");
     }
   }
 
@@ -132,6 +130,7 @@ final class FilesHistoryCommand extends ClientAction {
   private void searchBackups(OpenVolumes volumes, FileAddress address) throws IOException {
     Repository repository = volumes.repository();
     if (repository == null) {
+      output.hint("backups are not searched; " + RepositoryOptions.HOW_TO_GIVE);
       return;
     }
     BackupListing listing = repository.backups();

@@ -139,7 +139,7 @@ final class OpenVolumes implements Closeable {
             throw e;
           }
           throw saved == null
-              ? new CommandFailure(e, "to read a backup, give its repository with --repo")
+              ? new CommandFailure(e, "to read a backup, " + RepositoryOptions.HOW_TO_GIVE)
               : ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup " + id, e);
         }
       }
@@ -182,7 +182,11 @@ final class OpenVolumes implements Closeable {
                     client(), name, Map.of("holder", holder, "wait", 0, "reopen", false)));
       } catch (IOException e) {
         if (e.getCause() instanceof TrivetException cause) {
-          throw cause;
+          throw cause.code() == ErrorCode.VOLUME_IN_USE
+              ? new CommandFailure(
+                  cause,
+                  "stop what uses the volume; on a swarm, 'trivet swarm restore SERVICE --backup ID --path PATH' does that and puts a file back")
+              : cause;
         }
         throw e;
       }

@@ -60,7 +60,7 @@ public final class S3KeyOptions {
     if (id == null || id.isBlank() || secret == null || secret.isBlank()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "no access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --access-key-id"
-              + " and --secret-key-file ('trivet access-key create' makes a key)");
+              + " and --secret-key-file ('trivet access-key create' makes one for Trivet's own S3)");
     }
     if (!(id.strip() + region).matches("[!-~&&[^/,]]+")) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
