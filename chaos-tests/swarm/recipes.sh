@@ -136,7 +136,9 @@ END
 
   say "two servers are lost"
   for i in 2 3; do lab kill-node "$i"; done
-  recovery 'On a swarm' 1 | shell_on 1 >/dev/null
+  recovery 'On a swarm' 1 | grep -v '^systemctl restart docker' | shell_on 1 >/dev/null
+  lab restart-docker 1 # The lab has no systemd.
+  within 120 "the swarm has a leader" on 1 node ls
   for i in 2 3; do
     lose_server "$i"
     lab start-node "$i"
