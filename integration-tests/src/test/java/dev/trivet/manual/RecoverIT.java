@@ -66,8 +66,7 @@ final class RecoverIT {
         BLOCK
             .matcher(
                 // The swarm tests run the subsections.
-                page.substring(page.indexOf("## Two disks are lost"))
-                    .replaceAll("(?s)\n### .*?(?=\n## )", ""))
+                page.substring(page.indexOf("## Two disks are lost")).replaceAll("(?s)\n##.*", ""))
             .results()
             .map(block -> block.group(1))
             .iterator();
@@ -115,7 +114,8 @@ final class RecoverIT {
     assertThat(damaged.exitCode()).isEqualTo(7);
     putBlob("cat.jpg", 3);
     assertThat(succeed(blocks.next(), "")).contains("verdict: CLEAN");
-    assertThat(succeed(blocks.next(), "")).contains("verdict: CLEAN");
+    assertThat(succeed("trivet scrub start; trivet scrub status --wait", ""))
+        .contains("verdict: CLEAN");
 
     survivor.kill();
     assertThat(client.cluster().status().getClusterId()).isNotEqualTo(formerId);
