@@ -218,7 +218,7 @@ final class BackupIT {
 
   @ParameterizedTest
   @CsvSource({
-    "create, --repo must be",
+    "create, neither --repo nor TRIVET_REPO",
     "create --repo ftp://host/path, --repo must be",
     "create --repo s3://bucket/prefix, needs --repo-endpoint",
     "create --repo DIR --keep 0, at least 1",
