@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.files.Slice;
+import dev.trivet.proto.log.Command;
+import dev.trivet.proto.volumes.CreateSnapshot;
+import dev.trivet.proto.volumes.SnapshotCommand;
 import dev.trivet.state.MemoryBackup;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
@@ -11,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups that take over ranges of rows. SnapshotModelTest restores such backups. */
 final class UnchangedRowsTest {
@@ -105,6 +110,56 @@ final class UnchangedRowsTest {
 
     assertThat(savedData().holds(deleted)).isFalse();
     assertThat(savedData().holds(kept)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDeletedFileIsLeftOutBeforeItIsSwept(boolean hasOlderSnapshot) {
+    if (hasOlderSnapshot) {
+      takeSnapshot();
+    }
+    ByteString kept = bytes();
+    ByteString deleted = bytes();
+    writeIntoOneExtent(kept, deleted);
+    backUp();
+
+    node.unlink("1");
+    backUp();
+
+    assertThat(savedData().holds(deleted)).isFalse();
+    assertThat(savedData().holds(kept)).isTrue();
+  }
+
+  @Test
+  void anUnsweptFileOfASnapshotDoesNotKeepTheDeletedDataBesideIt() {
+    ByteString kept = bytes();
+    ByteString deleted = bytes();
+    writeIntoOneExtent(kept, deleted);
+    node.unlink("1");
+    node.sweep();
+    takeSnapshot();
+
+    node.unlink("0");
+    backUp();
+
+    assertThat(savedData().holds(deleted)).isFalse();
+    assertThat(savedData().holds(kept)).isTrue();
+  }
+
+  /** Creates the files "0" and "1". */
+  private void writeIntoOneExtent(ByteString first, ByteString second) {
+    List<Slice> slices =
+        node.upload(List.of(TestVolume.inline(0, first), TestVolume.inline(0, second)));
+    var _ = node.write(node.create("0"), slices.subList(0, 1));
+    var _ = node.write(node.create("1"), slices.subList(1, 2));
+  }
+
+  private void takeSnapshot() {
+    SnapshotCommand.Builder create =
+        SnapshotCommand.newBuilder()
+            .setCreate(CreateSnapshot.newBuilder().setName("s").addVolumes("v"));
+    assertThat(node.apply(Command.newBuilder().setVolumeSnapshot(create).build()).hasRefusal())
+        .isFalse();
   }
 
   private void backUp() {

@@ -38,6 +38,19 @@ public record DeletedData(Rows rows, long volume) {
   }
 
   /**
+   * Whether an extent has data of a deleted file whose slices have not been removed yet. Its row
+   * records the deletion only afterwards.
+   */
+  public boolean hasUnswept(ExtentId id) {
+    return VolumeGarbageCollector.hasPending(rows, volume)
+        && new SpaceIndex(rows, volume).slicesIn(id, MAX_SLICES).stream().anyMatch(this::isUnswept);
+  }
+
+  private boolean isUnswept(SliceKey key) {
+    return key.generation() == 0 && SavedVolumes.isOnlyLeftToSweep(rows, volume, key.content());
+  }
+
+  /**
    * The bytes of an extent that the volume's live and saved slices use. The index's counts cannot
    * tell whether that is all of it, because copies share bytes.
    *
@@ -50,7 +63,7 @@ public record DeletedData(Rows rows, long volume) {
     }
     List<ByteRanges.Range> used = new ArrayList<>();
     for (SliceKey key : keys) {
-      SliceScan.FileSlice found = SliceScan.find(rows, volume, key);
+      SliceScan.FileSlice found = isUnswept(key) ? null : SliceScan.read(rows, volume, key);
       if (found != null && found.slice().hasExtent()) {
         long offset = found.slice().getExtent().getOffset();
         used.add(new ByteRanges.Range(offset, offset + found.slice().getLength()));

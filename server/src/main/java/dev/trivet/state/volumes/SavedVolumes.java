@@ -40,8 +40,8 @@ public final class SavedVolumes {
    */
   private final LongSummaryStatistics deferred = new LongSummaryStatistics();
 
-  /** Whether the volume may have slices of deleted files, and no snapshot that needs them. */
-  private final boolean dropsDeleted;
+  /** Whether the volume may have slices of deleted files. */
+  private final boolean hasUnswept;
 
   private int sweepRows;
 
@@ -51,7 +51,7 @@ public final class SavedVolumes {
     this.volume = volume;
     this.out = out;
     this.ranges = new VolumeRanges(rows, volume, out);
-    this.dropsDeleted = VolumeQueries.hasSweepBacklog(rows) && keptSnapshots().isEmpty();
+    this.hasUnswept = VolumeGarbageCollector.hasPending(rows, volume.getId());
   }
 
   public static void write(Rows rows, VolumeRecord volume, ChunkWriter out) {
@@ -153,7 +153,7 @@ public final class SavedVolumes {
     long rollback = volume.getSnapshots().getRollbackGeneration();
     return SnapshotTable.all(rows, volume.getId()).stream()
         .map(each -> each.toBuilder().setUsers(each.getGeneration() == rollback ? 1 : 0).build())
-        .filter(each -> !each.getName().isEmpty() || each.getUsers() > 0)
+        .filter(each -> isKept(each, volume))
         .toList();
   }
 
@@ -219,7 +219,9 @@ public final class SavedVolumes {
   private void add(Table table, byte[] key, byte[] value) {
     byte[] saved = value;
     if (CopyOnWriteRows.isSlice(table, key)) {
-      if (table == Table.SLICE && isOnlyLeftToSweep(VolumeRows.second(key))) {
+      if (table == Table.SLICE
+          && hasUnswept
+          && isOnlyLeftToSweep(rows, volume.getId(), VolumeRows.second(key))) {
         return;
       }
       Slice slice = VolumeRows.parse(table, value, Slice.parser());
@@ -231,9 +233,27 @@ public final class SavedVolumes {
     out.add(table, withoutVolume(key), saved);
   }
 
-  /** Whether these slices are of a deleted file that no snapshot has. */
-  private boolean isOnlyLeftToSweep(long content) {
-    return dropsDeleted && VolumeGarbageCollector.isPending(rows, volume.getId(), content);
+  /** Whether these slices are of a deleted file that none of a backup's snapshots has. */
+  static boolean isOnlyLeftToSweep(Rows rows, long volume, long content) {
+    long generation = VolumeGarbageCollector.lastGenerationOf(rows, volume, content);
+    if (generation == Long.MAX_VALUE) {
+      return false;
+    }
+    VolumeRecord record = VolumeQueries.volume(rows, volume);
+    if (record == null) {
+      return true;
+    }
+    VolumeSnapshot snapshot = SnapshotTable.newest(rows, volume, generation);
+    while (content < snapshot.getNextInode() && !isKept(snapshot, record)) {
+      snapshot = SnapshotTable.newest(rows, volume, snapshot.getGeneration() - 1);
+    }
+    return content >= snapshot.getNextInode();
+  }
+
+  /** A deleted snapshot is kept only for a rollback in progress. */
+  private static boolean isKept(VolumeSnapshot snapshot, VolumeRecord volume) {
+    return !snapshot.getName().isEmpty()
+        || snapshot.getGeneration() == volume.getSnapshots().getRollbackGeneration();
   }
 
   private static byte[] withoutVolume(byte[] key) {

@@ -22,6 +22,13 @@ public final class SliceScan {
 
   /** Reads one slice; null if it is gone, is a reserved range, or belongs to a deleted file. */
   public static @Nullable FileSlice find(Rows rows, long volume, SliceKey key) {
+    return key.generation() == 0 && VolumeGarbageCollector.isPending(rows, volume, key.content())
+        ? null
+        : read(rows, volume, key);
+  }
+
+  /** Like {@link #find}, but it also reads the slices of deleted files. */
+  static @Nullable FileSlice read(Rows rows, long volume, SliceKey key) {
     byte[] row = VolumeRows.slice(volume, key.content(), key.offset());
     Slice slice;
     if (SmallObjects.isPseudoVolume(volume)) {
@@ -33,8 +40,6 @@ public final class SliceScan {
               Table.SAVED_ROW,
               CopyOnWriteRows.sliceKey(row, key.generation()),
               Slice.parser());
-    } else if (VolumeGarbageCollector.isPending(rows, volume, key.content())) {
-      return null;
     } else {
       slice = VolumeRows.find(rows, Table.SLICE, row, Slice.parser());
     }

@@ -190,6 +190,14 @@ public final class VolumeGarbageCollector {
     return rows.get(Table.SWEEP, row(volume, CONTENT, content)) != null;
   }
 
+  /** Whether any slices of a volume are waiting to be removed. */
+  static boolean hasPending(Rows rows, long volume) {
+    try (Cursor cursor =
+        rows.scan(Table.SWEEP, row(volume, CONTENT, 0), row(volume, CONTENT, Long.MAX_VALUE))) {
+      return cursor.next();
+    }
+  }
+
   /** The generation of the last snapshot that can reach the slices under this number. */
   static long lastGenerationOf(Rows rows, long volume, long content) {
     byte[] job = rows.get(Table.SWEEP, row(volume, CONTENT, content));

@@ -82,10 +82,14 @@ final class ExcerptCutter implements Excerpts {
     DeletedData deleted = new DeletedData(rows, use.volume());
     boolean isDamaged = lost.containsKey(use.extent());
     boolean isIndexed = hasIndex && use.volume() != 0;
-    if (!isDamaged && !(isIndexed && deleted.sinceMillis(use.extent()) != Long.MAX_VALUE)) {
-      return Excerpt.NONE;
-    }
-    Excerpt excerpt = cut(use.extent(), isIndexed ? deleted.usedRanges(use.extent()) : null);
+    boolean hasDeleted =
+        isIndexed
+            && (deleted.sinceMillis(use.extent()) != Long.MAX_VALUE
+                || deleted.hasUnswept(use.extent()));
+    Excerpt excerpt =
+        isDamaged || hasDeleted
+            ? cut(use.extent(), isIndexed ? deleted.usedRanges(use.extent()) : null)
+            : Excerpt.NONE;
     recent.put(use, excerpt);
     weight += ENTRY_WEIGHT + excerpt.ranges().count();
     while (weight > MAX_WEIGHT && recent.size() > 1) {
