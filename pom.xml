@@ -44,6 +44,7 @@
     <!-- Run time. -->
     <!-- Not 3.3.1: see "Upgrading Ratis" in docs/design/ratis.md. -->
     <ratis.version>3.3.0</ratis.version>
+    <!-- After an update, run RollingUpgradeIT: the last release must read the store's files. -->
     <rocksdb.version>11.14.0</rocksdb.version>
     <!-- Not 1.86: it fails with the Netty of Spring Boot 3.5, which the client supports. -->
     <grpc.version>1.85.1</grpc.version>

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.primitives.Ints;
+import com.google.protobuf.ByteString;
 import dev.trivet.chaos.environment.JournalCounters;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionGrant;
@@ -113,6 +115,36 @@ final class RollingUpgradeIT {
           SampleData.verifyAsRoot(List.of(endpoint));
           load.verify(List.of(endpoint));
         }
+      }
+      nodes.assertAllRunning();
+    }
+  }
+
+  /**
+   * RocksDB encodes the index of a file differently if its keys are evenly spaced, as these are.
+   */
+  @Test
+  void theLastReleaseReadsTheStoreFilesOfThisVersion() throws Exception {
+    Version released = Version.released(Release.V0_6, directory);
+    ByteString prefix = ByteString.copyFromUtf8("many/");
+    ByteString value = ByteString.copyFromUtf8("v".repeat(1000));
+    int count = 2000;
+    try (Nodes nodes = newNodes()) {
+      startAll(nodes, released);
+      SampleData.write(nodes.endpoints());
+      nodes.restart("n1", Version.current());
+      try (TrivetClient root = connect(nodes, "n1")) {
+        for (int i = 0; i < count; i++) {
+          var _ = root.keys().put(prefix.concat(ByteString.copyFrom(Ints.toByteArray(i))), value);
+        }
+      }
+
+      nodes.restart("n1", released);
+
+      try (TrivetClient root = connect(nodes, "n1")) {
+        assertThat(root.keys().prefix(prefix, count).getKvsList())
+            .hasSize(count)
+            .allMatch(each -> each.getValue().equals(value));
       }
       nodes.assertAllRunning();
     }

@@ -428,7 +428,10 @@ final class OpenDatabase implements OpenTables {
         .setCacheIndexAndFilterBlocks(true)
         .setPinL0FilterAndIndexBlocksInCache(true)
         .setFilterPolicy(filter)
-        .setFormatVersion(5);
+        // The last release reads these files after a downgrade, and in snapshots during an upgrade.
+        .setFormatVersion(5)
+        // Otherwise RocksDB 11 sets a bit in some index blocks that RocksDB 10 reports as damage.
+        .setUniformCvThreshold(-1);
   }
 
   private static ColumnFamilyOptions family(Table table, BlockBasedTableConfig blocks) {
