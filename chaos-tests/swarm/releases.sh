@@ -77,13 +77,14 @@ build_release() {
 
 runs_image() { [[ $(on 1 service inspect -f '{{index .Spec.Labels "com.docker.stack.image"}}' trivet_node-{1,2,3} trivet-driver_agent | sort -u) == "$1" ]]; }
 has_new_database() { [[ $(container_of 1 postgres_db) != *"$1"* ]] && sql 'select 1'; } # has_new_database FORMER_CONTAINER
+saves_status() { wrapped swarm status -o json >"$work/output"; }
 upgrade_as_printed() { # while the database commits
   local level database
   printed how-to/upgrade.md 'On a swarm' 1 | shell_on 1 || fail "the manual's upgrade failed"
   require_no_failed_commit
   runs_image "$image" || fail "a service still has the old image"
   level=$(sed -n "s/^| ${image#*:} | [^|]* | \([0-9]*\) |.*/\1/p" "$home/docs/how-to/upgrade.md")
-  wrapped swarm status -o json >"$work/output" || fail "the status finds a problem: $(<"$work/output")"
+  within 60 "the status finds no problem" saves_status
   grep -q "\"feature_level\":$level\b" "$work/output" || fail "the cluster is not at feature level $level: $(<"$work/output")"
   database=$(container_of 1 postgres_db)
   on 1 service update --detach --no-resolve-image --force --constraint-add node.hostname==n1 postgres_db >/dev/null
@@ -132,7 +133,8 @@ test_way_back() {
   wrapped swarm upgrade --no-finalize --image trivet:0.6.0 || fail "the way back failed"
   runs_image trivet:0.6.0 || fail "a service still has the new image"
   require_no_failed_commit
-  wrapped swarm status || fail "the status of 0.6.0 finds a problem"
+  # A node may still be fetching the extents of the last commits.
+  within 60 "the status of 0.6.0 finds no problem" wrapped swarm status
   require_only_ssh 1 2 3
 }
 
