@@ -30,7 +30,7 @@ final class ReplacedServicesIT {
         until eval "$1" >/dev/null; do ((SECONDS < end)) || { echo "not in time: $1"; tail driver.log; exit 1; }; sleep 0.2; done
       }
       create() {
-        docker service create -d --no-resolve-image --name $1 --mount src=data,dst=/data,volume-driver=trivet \
+        docker service create -d --no-resolve-image --name $1 --mount src=data,dst=/data,volume-driver=trivet${2:-} \
           --mount type=bind,src=/srv/events,dst=/events $(docker images -q --no-trunc app) \
           sh -c 'trap "sleep 4; echo stop >>/events; exit" TERM; echo start >>/events; sleep 1d & wait' >/dev/null
       }
@@ -80,16 +80,16 @@ final class ReplacedServicesIT {
   }
 
   @Test
-  void containersThatAreMeantToRunShareTheMount() {
+  void readersShareTheWritersMount() {
     assertThat(
             shell(
                 """
                 create db; await_events 1
-                docker service scale -d db=2 >/dev/null; create tool; await_events 3
-                docker run --rm --network none -v data:/data -v /srv/events:/events app sh -c 'echo plain >>/events'
+                create tool ,readonly; await_events 2
+                docker run --rm --network none -v data:/data:ro -v /srv/events:/events app sh -c 'echo plain >>/events'
                 cat events
                 """))
-        .isEqualTo("start\nstart\nstart\nplain");
+        .isEqualTo("start\nstart\nplain");
   }
 
   private String shell(String script) {

@@ -178,7 +178,8 @@ final class SwarmOperationsIT {
     move("/srv/new/");
 
     awaitLog(2, "/srv/new/trivet-n2", "started stopped started stopped started");
-    assertThat(swarm.on(2, "ls -A " + volume + "; ls -A /srv/new")).isEqualTo("trivet-n2");
+    assertThat(swarm.on(2, "ls -A " + volume + "; ls -A /srv/new"))
+        .isEqualTo("moved-to-a-data-disk\ntrivet-n2");
   }
 
   @Test
