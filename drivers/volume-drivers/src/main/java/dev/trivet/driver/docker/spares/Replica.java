@@ -43,9 +43,6 @@ final class Replica {
   /** A swarm that has responded this recently can probably replace a task. */
   private static final Duration RECENT = Duration.ofSeconds(4);
 
-  /** How long other replicas on this server may take to reach their first Mount. */
-  private static final Duration NEIGHBOR_LIMIT = Duration.ofSeconds(10);
-
   private enum State {
     WAITING,
     STARTING,
@@ -60,7 +57,6 @@ final class Replica {
   private final LocalMounts mounts;
   private final ServiceWatch watch;
   private final TakeoverRule rule;
-  private final Predicate<String> hasMounted;
   private final long beganNanos = System.nanoTime();
 
   @GuardedBy("this") private final Map<Call, DeferredLinks.Link> calls = new HashMap<>();
@@ -76,8 +72,6 @@ final class Replica {
 
   /**
    * @param volumes those with spares, in the order of their names
-   * @param hasMounted whether the driver has had a Mount for a task; called without this object's
-   *     lock
    */
   Replica(
       Task task,
@@ -85,9 +79,7 @@ final class Replica {
       Function<String, VolumeRecord> cluster,
       LocalMounts mounts,
       LocalDocker docker,
-      Predicate<String> isServerLost,
-      Predicate<String> hasMounted) {
-    this.hasMounted = hasMounted;
+      Predicate<String> isServerLost) {
     this.task = task;
     this.volumes = volumes;
     this.cluster = cluster;
@@ -244,10 +236,7 @@ final class Replica {
       }
       TakeoverRule.Decision decision =
           view == null ? TakeoverRule.Decision.WATCH_CLOSELY : look(view);
-      if (decision == TakeoverRule.Decision.MOUNT
-          && view != null
-          && !awaitsNeighbor(view)
-          && reserve(reserved)) {
+      if (decision == TakeoverRule.Decision.MOUNT && reserve(reserved)) {
         return true;
       }
       if (decision == TakeoverRule.Decision.ASK_SWARM) {
@@ -256,19 +245,6 @@ final class Replica {
       Thread.sleep(decision == TakeoverRule.Decision.WAIT ? INTERVAL : CLOSE_INTERVAL);
     }
     return false;
-  }
-
-  /**
-   * The first Mount of a replica that was created with this one would be taken for one of this
-   * one's.
-   */
-  private boolean awaitsNeighbor(ServiceView view) {
-    return System.nanoTime() - beganNanos < NEIGHBOR_LIMIT.toNanos()
-        && view.placed().stream()
-            .anyMatch(other ->
-                other.nodeId().equals(task.nodeId())
-                    && !other.isRunning()
-                    && !hasMounted.test(other.id()));
   }
 
   private Optional<String> objection(@Nullable ServiceView view) {

@@ -1,7 +1,9 @@
 package dev.trivet.driver.docker.spares;
 
 import com.google.common.collect.EvictingQueue;
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
@@ -14,6 +16,7 @@ import dev.trivet.mount.kernel.DeferredLinks;
 import dev.trivet.proto.log.VolumeRecord;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,13 +30,22 @@ import org.slf4j.LoggerFactory;
 /**
  * The replicas that wait on this server. Docker does not say which container a Mount is for, so a
  * Mount is taken for that of the oldest starting task that has none yet. A wrong guess can fail a
- * task, which swarm replaces, but never gives a volume to two. Thread-safe.
+ * task, which swarm replaces, but never gives a volume to two.
+ *
+ * <p>Replicas that start together would mix their Mounts, and each would wait for a link of
+ * another. So their first Mounts are held until all have arrived, and then pass one container at a
+ * time. Thread-safe.
  */
 public final class Spares implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
 
   /** Each has two virtual threads here, and one thread in Docker. */
   private static final int MAX_REPLICAS = 200;
+
+  /** How long other replicas on this server may take to reach their first Mount. */
+  private static final Duration NEIGHBOR_LIMIT = Duration.ofSeconds(10);
+
+  private static final Duration NEIGHBOR_INTERVAL = Duration.ofMillis(200);
 
   /** No volume's name begins with a dot. */
   private static final String LINKS = ".spares";
@@ -64,6 +76,9 @@ public final class Spares implements AutoCloseable {
 
   /** The latest tasks whose Mount was rejected. The swarm lists them as starting for a moment. */
   @GuardedBy("this") private final Queue<String> rejected = EvictingQueue.create(MAX_REPLICAS);
+
+  /** The volumes of the Mounts in progress that belong to no replica yet. */
+  @GuardedBy("this") private final Multiset<String> firstMounts = HashMultiset.create();
 
   @GuardedBy("this") private @Nullable DeferredLinks links;
 
@@ -108,11 +123,25 @@ public final class Spares implements AutoCloseable {
     synchronized (this) {
       // A takeover must not need the swarm.
       for (Replica replica : replicas.values()) {
-        if (replica.mayClaim(volume)) {
+        if (replica.mayClaim(volume) || replica.expectsMount(volume)) {
           return replica.mount(volume, mountId, links());
         }
       }
+      firstMounts.add(volume);
     }
+    try {
+      return mountFirst(volume, mountId);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ErrorCode.STOPPING.exception("the volume driver is stopping", e);
+    } finally {
+      synchronized (this) {
+        firstMounts.remove(volume);
+      }
+    }
+  }
+
+  private @Nullable Path mountFirst(String volume, String mountId) throws InterruptedException {
     LocalDocker.Self self = docker.self();
     if (self.id().isEmpty()) {
       return null;
@@ -122,44 +151,67 @@ public final class Spares implements AutoCloseable {
           "volume %s has spares, which run only on the swarm's managers; give its service the constraint 'node.role == manager'"
               .formatted(volume));
     }
-    List<Task> starting = new ArrayList<>(docker.startingTasks(self.id(), volume));
-    // A task with a health check counts as starting until that passes.
-    starting.removeIf(task -> docker.hasStarted(task.id()));
-    if (starting.isEmpty()) {
-      return null;
+    long began = System.nanoTime();
+    while (true) {
+      List<Task> starting = new ArrayList<>(docker.startingTasks(self.id(), volume));
+      // A task with a health check counts as starting until that passes.
+      starting.removeIf(task -> docker.hasStarted(task.id()));
+      if (starting.isEmpty()) {
+        return null;
+      }
+      lostServers.start();
+      Service owner = VolumeOwner.of(volume, docker.services()).orElse(null);
+      synchronized (this) {
+        Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
+        replicas.entrySet().removeIf(each -> mayForget(each.getValue(), listed.get(each.getKey())));
+        starting.removeIf(task -> replicas.containsKey(task.id()) || rejected.contains(task.id()));
+        if (isClosed
+            || isUnambiguous(starting, volume)
+            || System.nanoTime() - began > NEIGHBOR_LIMIT.toNanos()) {
+          return assign(starting, volume, mountId, owner);
+        }
+      }
+      Thread.sleep(NEIGHBOR_INTERVAL);
     }
-    lostServers.start();
-    return assign(
-        starting, volume, mountId, VolumeOwner.of(volume, docker.services()).orElse(null));
   }
 
-  private synchronized Path assign(
-      List<Task> starting, String volume, String mountId, @Nullable Service owner) {
+  /**
+   * Whether, after the response to a first Mount, the next Mount can come only from the same
+   * container. A container sends one at a time.
+   *
+   * @param starting the tasks that have not been given a Mount
+   */
+  @GuardedBy("this") private boolean isUnambiguous(List<Task> starting, String volume) {
+    List<Task> wanted = starting.stream().filter(Task::isWanted).toList();
+    int arrived =
+        wanted.stream()
+            .flatMap(task -> ServiceView.volumesOf(task).stream())
+            .distinct()
+            .mapToInt(firstMounts::count)
+            .sum();
+    return arrived >= wanted.size()
+        && replicas.values().stream()
+            .filter(replica -> replica.volumes().contains(volume))
+            .noneMatch(replica -> replica.volumes().stream().anyMatch(replica::expectsMount));
+  }
+
+  @GuardedBy("this") private Path assign(List<Task> starting, String volume, String mountId, @Nullable Service owner) {
     if (isClosed) {
       throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
     }
-    Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
-    replicas.entrySet().removeIf(entry -> mayForget(entry.getValue(), listed.get(entry.getKey())));
-    for (Task task : starting) {
-      if (rejected.contains(task.id())) {
-        continue;
-      }
-      Replica known = replicas.get(task.id());
-      if (known == null && owner != null && !owner.id().equals(task.serviceId())) {
-        rejected.add(task.id());
-        throw ErrorCode.VOLUME_IN_USE.exception(
-            "volume %s has spares, so only the service %s may use it"
-                .formatted(volume, owner.name()));
-      }
-      if (known == null) {
-        return add(task, volume, mountId);
-      }
-      if (known.expectsMount(volume)) {
-        return known.mount(volume, mountId, links());
-      }
+    if (starting.isEmpty()) {
+      throw ErrorCode.VOLUME_IN_USE.exception(
+          "volume %s has spares, so only one container of its service may use it"
+              .formatted(volume));
     }
-    throw ErrorCode.VOLUME_IN_USE.exception(
-        "volume %s has spares, so only one container of its service may use it".formatted(volume));
+    Task task = starting.getFirst();
+    if (owner != null && !owner.id().equals(task.serviceId())) {
+      rejected.add(task.id());
+      throw ErrorCode.VOLUME_IN_USE.exception(
+          "volume %s has spares, so only the service %s may use it"
+              .formatted(volume, owner.name()));
+    }
+    return add(task, volume, mountId);
   }
 
   /**
@@ -179,17 +231,11 @@ public final class Spares implements AutoCloseable {
         ServiceView.volumesOf(task).stream()
             .filter(name -> name.equals(volume) || catalog.hasSpares(name))
             .toList();
-    Replica replica =
-        new Replica(
-            task, volumes, catalog::get, mounts, docker, lostServers::isLost, this::hasMounted);
+    Replica replica = new Replica(task, volumes, catalog::get, mounts, docker, lostServers::isLost);
     Path path = replica.mount(volume, mountId, links());
     replicas.put(task.id(), replica);
     replica.start();
     return path;
-  }
-
-  private synchronized boolean hasMounted(String taskId) {
-    return replicas.containsKey(taskId);
   }
 
   @GuardedBy("this") private DeferredLinks links() {
