@@ -129,6 +129,17 @@ final class KernelCacheRacesIT extends KernelMounts {
     assertThat(runOnAll(script)).isEqualTo("0");
   }
 
+  /** The kernel does not start these calls again after ESTALE. */
+  @ParameterizedTest
+  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
+  void aNameThatAnotherMountHasJustRenamedToCannotBeCreated(Sharing mode) throws Exception {
+    String fill = "open('0', 'w').close(); open('other', 'w').close()";
+    mounts = mountFilled(mode, fill, RequestObserver.NONE);
+    String script = Python.file("python/kernel_cache_races/create_renamed.py");
+
+    assertThat(runOnAll(script)).isEqualTo("EEXIST EEXIST EEXIST EEXIST");
+  }
+
   @Test
   void aThreadThatDiesInAProgramIsNoticed() throws Exception {
     Mounted mounted = mount(node.newVolume(0, Durability.DURABILITY_FSYNC));

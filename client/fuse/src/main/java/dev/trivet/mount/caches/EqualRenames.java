@@ -26,7 +26,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The kernel swallows that error if it is only checking a name that it has cached. It then looks
  * the name up again at once, and that request must fail too. A call that has started again may ask
  * for the same name, but first checks the directory's permissions. So the kernel is kept from
- * caching the directory's attributes until the thread's next request. Thread-safe.
+ * caching the directory's attributes until the thread's next request.
+ *
+ * <p>The kernel does not start {@code link}, {@code mkdir}, {@code mknod} and {@code symlink}
+ * again. But no GETATTR comes between the two lookups of a rename, so one proves that its thread
+ * has begun another call. That is unknown for threads outside this PID namespace. Thread-safe.
  */
 public final class EqualRenames {
   /** The two lookups of a rename are no further apart. */
@@ -66,7 +70,7 @@ public final class EqualRenames {
   public boolean mustRestart(
       FileSystem files, int thread, ChangedName name, long inode, boolean hadOtherName) {
     long key = thread == 0 ? -inode : thread;
-    Lookup last = lastOf(key);
+    Lookup last = takeLast(key);
     if (inode == 0) {
       return false;
     }
@@ -92,12 +96,17 @@ public final class EqualRenames {
 
   /** Must see each successful response before it is sent. */
   public void responding(Request request) {
+    if (request.opcode() == Opcode.GETATTR && request.pid() != 0) {
+      var _ = takeLast(request.pid());
+    }
     if (!mayHaveErrorDue) {
       return;
     }
     switch (request.opcode()) {
       case Opcode.GETATTR -> {
-        restarted(request.pid(), request.node());
+        if (request.pid() == 0) {
+          restartedOutside(request.node());
+        }
         keepUncached(request.node());
       }
       case Opcode.STATX, Opcode.SETATTR -> keepUncached(request.node());
@@ -107,9 +116,9 @@ public final class EqualRenames {
     }
   }
 
-  private synchronized void restarted(int thread, long directory) {
+  private synchronized void restartedOutside(long directory) {
     lookups.replaceAll((key, each) ->
-        Math.max(key, 0) == thread && each.name().parent() == directory
+        key < 0 && each.name().parent() == directory
             ? new Lookup(each.name(), each.inode(), each.nanos(), false)
             : each);
   }
@@ -124,7 +133,7 @@ public final class EqualRenames {
     }
   }
 
-  private synchronized @Nullable Lookup lastOf(long key) {
+  private synchronized @Nullable Lookup takeLast(long key) {
     Lookup last = lookups.remove(key);
     return last != null && last.isRecent() ? last : null;
   }
