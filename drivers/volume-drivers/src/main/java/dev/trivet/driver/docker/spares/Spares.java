@@ -4,6 +4,8 @@ import com.google.common.collect.EvictingQueue;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
+import com.google.common.collect.Multisets;
+import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -162,49 +165,51 @@ public final class Spares implements AutoCloseable {
       lostServers.start();
       Service owner = VolumeOwner.of(volume, docker.services()).orElse(null);
       synchronized (this) {
-        Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
-        replicas.entrySet().removeIf(each -> mayForget(each.getValue(), listed.get(each.getKey())));
-        starting.removeIf(task -> replicas.containsKey(task.id()) || rejected.contains(task.id()));
+        List<Task> candidates = withoutMount(starting);
         if (isClosed
-            || isUnambiguous(starting, volume)
+            || isUnambiguous(candidates, volume)
             || System.nanoTime() - began > NEIGHBOR_LIMIT.toNanos()) {
-          return assign(starting, volume, mountId, owner);
+          return assign(candidates, volume, mountId, owner);
         }
       }
       Thread.sleep(NEIGHBOR_INTERVAL);
     }
   }
 
+  /** Forgets the replicas that are over, and returns the tasks that have had no Mount. */
+  @GuardedBy("this") private List<Task> withoutMount(List<Task> starting) {
+    Map<String, Task> listed = Maps.uniqueIndex(starting, Task::id);
+    replicas.entrySet().removeIf(entry -> mayForget(entry.getValue(), listed.get(entry.getKey())));
+    Set<String> known = Sets.union(replicas.keySet(), Set.copyOf(rejected));
+    return starting.stream().filter(task -> !known.contains(task.id())).toList();
+  }
+
   /**
    * Whether, after the response to a first Mount, the next Mount can come only from the same
    * container. A container sends one at a time.
-   *
-   * @param starting the tasks that have not been given a Mount
    */
-  @GuardedBy("this") private boolean isUnambiguous(List<Task> starting, String volume) {
-    List<Task> wanted = starting.stream().filter(Task::isWanted).toList();
-    int arrived =
-        wanted.stream()
-            .flatMap(task -> ServiceView.volumesOf(task).stream())
-            .distinct()
-            .mapToInt(firstMounts::count)
-            .sum();
+  @GuardedBy("this") private boolean isUnambiguous(List<Task> candidates, String volume) {
+    List<Task> wanted = candidates.stream().filter(Task::isWanted).toList();
+    List<String> volumes =
+        wanted.stream().flatMap(task -> ServiceView.volumesOf(task).stream()).toList();
+    int arrived = Multisets.filter(firstMounts, volumes::contains).size();
     return arrived >= wanted.size()
         && replicas.values().stream()
             .filter(replica -> replica.volumes().contains(volume))
             .noneMatch(replica -> replica.volumes().stream().anyMatch(replica::expectsMount));
   }
 
-  @GuardedBy("this") private Path assign(List<Task> starting, String volume, String mountId, @Nullable Service owner) {
+  @GuardedBy("this") private Path assign(
+      List<Task> candidates, String volume, String mountId, @Nullable Service owner) {
     if (isClosed) {
       throw ErrorCode.STOPPING.exception("the volume driver is stopping and accepts no new mounts");
     }
-    if (starting.isEmpty()) {
+    if (candidates.isEmpty()) {
       throw ErrorCode.VOLUME_IN_USE.exception(
           "volume %s has spares, so only one container of its service may use it"
               .formatted(volume));
     }
-    Task task = starting.getFirst();
+    Task task = candidates.getFirst();
     if (owner != null && !owner.id().equals(task.serviceId())) {
       rejected.add(task.id());
       throw ErrorCode.VOLUME_IN_USE.exception(
