@@ -10,9 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real nodes of both systems, for a second each. */
+/** Real nodes of both systems, for five seconds each. */
 @Tag("long")
-final class EtcdComparisonTest {
+@Tag("exclusive")
+final class EtcdComparisonIT {
   @TempDir private Path folder;
 
   @Test
