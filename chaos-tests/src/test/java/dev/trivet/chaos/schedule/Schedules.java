@@ -2,6 +2,7 @@ package dev.trivet.chaos.schedule;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Iterables;
 import dev.trivet.chaos.schedule.mounts.Scenario;
 import dev.trivet.files.threads.LockOrder;
 import java.io.BufferedReader;
@@ -87,7 +88,7 @@ public final class Schedules {
       long seenBytes = 0;
       while (!process.waitFor(MAX_SILENT_MINUTES, TimeUnit.MINUTES)) {
         if (Files.size(log) == seenBytes) {
-          throw new AssertionError("a run hangs after:\n" + Files.readString(log));
+          throw hang(process, log);
         }
         seenBytes = Files.size(log);
       }
@@ -99,6 +100,20 @@ public final class Schedules {
       throw new AssertionError("the JVM ended early:\n" + result.output());
     }
     return result;
+  }
+
+  /** A hang may not recur with its seed, so the error has the threads' stacks. */
+  private static AssertionError hang(Process process, Path log) throws IOException {
+    String jstack = Path.of(System.getProperty("java.home"), "bin", "jstack").toString();
+    Process dump =
+        new ProcessBuilder(jstack, Long.toString(process.pid())).redirectErrorStream(true).start();
+    Result result = parse(log);
+    return new AssertionError(
+        "the run after %s hangs:%n%s%s"
+            .formatted(
+                Iterables.getLast(result.passed(), null),
+                result.output(),
+                dump.inputReader().readAllAsString()));
   }
 
   private List<String> java() {
