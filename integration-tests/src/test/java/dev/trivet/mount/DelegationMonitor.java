@@ -12,6 +12,7 @@ import dev.trivet.proto.api.MutateResponse;
 import dev.trivet.proto.files.InodeRange;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.OperationResult;
+import dev.trivet.proto.sessions.LocksResponse;
 import dev.trivet.proto.sharing.ChangeFeed;
 import dev.trivet.proto.sharing.MountUpdate;
 import dev.trivet.proto.sharing.OwnChange;
@@ -92,6 +93,8 @@ final class DelegationMonitor {
     synchronized void received(Object response) {
       if (response instanceof ReadSharedResponse read) {
         received(read.getFeed());
+      } else if (response instanceof LocksResponse locks && locks.hasFeed()) {
+        received(locks.getFeed());
       } else if (response instanceof ChangeFeed feed && !hasEnded) {
         positions.merge(this, feed.getPosition(), Math::max);
       } else if (response instanceof MutateResponse committed && !hasEnded) {
