@@ -131,13 +131,14 @@ final class KernelCacheRacesIT extends KernelMounts {
 
   /** The kernel does not start these calls again after ESTALE. */
   @ParameterizedTest
-  @EnumSource(names = {"SHARING_STRICT", "SHARING_DELEGATED"})
-  void aNameThatAnotherMountHasJustRenamedToCannotBeCreated(Sharing mode) throws Exception {
-    String fill = "open('0', 'w').close(); open('other', 'w').close()";
+  @CsvSource({"SHARING_STRICT, during", "SHARING_STRICT, after", "SHARING_DELEGATED, after"})
+  void aNameThatAnotherMountRenamesToCannotBeCreated(Sharing mode, String when) throws Exception {
+    String fill = "for n in '01234': os.mkdir(n); open(n + '/old', 'w').close()";
     mounts = mountFilled(mode, fill, RequestObserver.NONE);
-    String script = Python.file("python/kernel_cache_races/create_renamed.py");
+    String script =
+        Python.set("when", when) + Python.file("python/kernel_cache_races/create_renamed.py");
 
-    assertThat(runOnAll(script)).isEqualTo("EEXIST EEXIST EEXIST EEXIST");
+    assertThat(runOnAll(script)).isEqualTo("EEXIST EEXIST EEXIST EEXIST EADDRINUSE");
   }
 
   @Test

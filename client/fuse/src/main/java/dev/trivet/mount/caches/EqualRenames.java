@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
+import dev.trivet.mount.kernel.Callers;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Opcode;
 import dev.trivet.mount.kernel.Request;
@@ -28,9 +29,8 @@ import org.jspecify.annotations.Nullable;
  * for the same name, but first checks the directory's permissions. So the kernel is kept from
  * caching the directory's attributes until the thread's next request.
  *
- * <p>The kernel does not start {@code link}, {@code mkdir}, {@code mknod} and {@code symlink}
- * again. But no GETATTR comes between the two lookups of a rename, so one proves that its thread
- * has begun another call. That is unknown for threads outside this PID namespace. Thread-safe.
+ * <p>The kernel does not start a call again that creates a name, such as mkdir. Its lookup cannot
+ * be told from a rename's, so the mount checks which call the thread is in. Thread-safe.
  */
 public final class EqualRenames {
   /** The two lookups of a rename are no further apart. */
@@ -70,7 +70,7 @@ public final class EqualRenames {
   public boolean mustRestart(
       FileSystem files, int thread, ChangedName name, long inode, boolean hadOtherName) {
     long key = thread == 0 ? -inode : thread;
-    Lookup last = takeLast(key);
+    Lookup last = lastOf(key);
     if (inode == 0) {
       return false;
     }
@@ -82,11 +82,12 @@ public final class EqualRenames {
     }
     boolean isMoved =
         hadOtherName || (last != null && isSameInode && !isSameName && isGone(files, last));
-    record(key, new Lookup(name, inode, System.nanoTime(), isMoved));
-    if (isMoved) {
+    boolean mustFail = isMoved && !Callers.isCreatingName(thread);
+    record(key, new Lookup(name, inode, System.nanoTime(), mustFail));
+    if (mustFail) {
       kernel.dropAttributes(name.parent());
     }
-    return isMoved;
+    return mustFail;
   }
 
   /** The kernel is changing a name itself, so it has no outdated copy of it. */
@@ -96,17 +97,12 @@ public final class EqualRenames {
 
   /** Must see each successful response before it is sent. */
   public void responding(Request request) {
-    if (request.opcode() == Opcode.GETATTR && request.pid() != 0) {
-      var _ = takeLast(request.pid());
-    }
     if (!mayHaveErrorDue) {
       return;
     }
     switch (request.opcode()) {
       case Opcode.GETATTR -> {
-        if (request.pid() == 0) {
-          restartedOutside(request.node());
-        }
+        restarted(request.pid(), request.node());
         keepUncached(request.node());
       }
       case Opcode.STATX, Opcode.SETATTR -> keepUncached(request.node());
@@ -116,9 +112,9 @@ public final class EqualRenames {
     }
   }
 
-  private synchronized void restartedOutside(long directory) {
+  private synchronized void restarted(int thread, long directory) {
     lookups.replaceAll((key, each) ->
-        key < 0 && each.name().parent() == directory
+        Math.max(key, 0) == thread && each.name().parent() == directory
             ? new Lookup(each.name(), each.inode(), each.nanos(), false)
             : each);
   }
@@ -133,7 +129,7 @@ public final class EqualRenames {
     }
   }
 
-  private synchronized @Nullable Lookup takeLast(long key) {
+  private synchronized @Nullable Lookup lastOf(long key) {
     Lookup last = lookups.remove(key);
     return last != null && last.isRecent() ? last : null;
   }

@@ -1,13 +1,16 @@
 package dev.trivet.mount.kernel;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /** What {@code /proc} says about the thread that made a request. */
-final class Callers {
+public final class Callers {
   private static final long SIGKILL_BIT = 1L << 8;
   private static final long SIGINT_BIT = 1L << 1;
 
@@ -20,7 +23,31 @@ final class Callers {
 
   private static final int EXIT_SIGNAL_BITS = 0x7f;
 
+  /** The numbers of bind, link, mkdir, mknod and symlink, in all their forms. */
+  private static final Set<String> CREATING_CALLS =
+      System.getProperty("os.arch").equals("aarch64")
+          ? Set.of("33", "34", "36", "37", "200")
+          : Set.of("49", "83", "86", "88", "133", "258", "259", "265", "266");
+
+  /** A thread that has sent a request goes to sleep as soon as it gets CPU time again. */
+  private static final int MAX_SLEEP_WAIT_MILLIS = 5000;
+
   private Callers() {}
+
+  /**
+   * Whether the thread is known to be in a call that creates a name and fails if that exists,
+   * except for open. Only a process that may trace the thread can know that. May block.
+   */
+  public static boolean isCreatingName(int pid) {
+    for (int millis = 0; millis < MAX_SLEEP_WAIT_MILLIS; millis++) {
+      String call = String.join("", read(pid, "syscall")).split(" ", 2)[0];
+      if (!call.equals("running")) {
+        return CREATING_CALLS.contains(call);
+      }
+      Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(1));
+    }
+    return false;
+  }
 
   /**
    * Whether the thread will never see the response. The kernel turns every fatal signal into a

@@ -95,12 +95,12 @@ record DriverContainer(String image, String endpoints, Access access) {
    * The host's PID namespace lets a mount tell a killed caller from one that only got a signal, and
    * shows which containers have a mount. The tmpfs takes the place of the image's anonymous volume,
    * for which Docker would first ask this very driver. NET_ADMIN lets it abort Docker's connections
-   * to a lost server.
+   * to a lost server, and SYS_PTRACE lets a mount read which system call a caller is in.
    */
   private String settings() {
     return """
     "Image":%s,"Cmd":%s,"Env":%s,"StopTimeout":%d,"HostConfig":{"NetworkMode":"host",\
-    "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN","NET_ADMIN"],\
+    "PidMode":"host","UsernsMode":"host","CapAdd":["SYS_ADMIN","NET_ADMIN","SYS_PTRACE"],\
     "SecurityOpt":["apparmor=unconfined","label=disable"],"RestartPolicy":{"Name":"unless-stopped"},\
     "Memory":%d,"Devices":[{"PathOnHost":"/dev/fuse","PathInContainer":"/dev/fuse","CgroupPermissions":"rwm"}],\
     "LogConfig":{"Type":"json-file","Config":{"max-size":"10m","max-file":"3"}},\

@@ -28,7 +28,7 @@ final class DriverContainerTest {
     assertThat(host.getFieldsOrThrow("PidMode").getStringValue()).isEqualTo("host");
     assertThat(host.getFieldsOrThrow("CapAdd").getListValue().getValuesList())
         .extracting(Value::getStringValue)
-        .containsExactly("SYS_ADMIN", "NET_ADMIN");
+        .containsExactly("SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE");
     assertThat(host.getFieldsOrThrow("LogConfig").toString()).contains("max-size");
     assertThat(host.getFieldsOrThrow("Devices").toString()).contains("/dev/fuse");
     assertThat(request.getFieldsOrThrow("StopTimeout").getNumberValue())
