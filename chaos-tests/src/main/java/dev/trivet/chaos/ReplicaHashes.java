@@ -40,20 +40,19 @@ final class ReplicaHashes {
   private static final int SHOWN = 300;
 
   private final Environment environment;
-  private final Duration timeout;
+  private final int maxTries;
   private final Duration limit;
 
   ReplicaHashes(Environment environment) {
-    this(environment, TIMEOUT, LIMIT);
+    this(environment, TRIES, LIMIT);
   }
 
   /**
-   * @param timeout the timeout of one request
    * @param limit the timeout of all requests together
    */
-  ReplicaHashes(Environment environment, Duration timeout, Duration limit) {
+  ReplicaHashes(Environment environment, int maxTries, Duration limit) {
     this.environment = environment;
-    this.timeout = timeout;
+    this.maxTries = maxTries;
     this.limit = limit;
   }
 
@@ -61,7 +60,7 @@ final class ReplicaHashes {
   Judgement judge() throws IOException, InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     List<Replicas.Digest> digests = List.of();
-    for (int tries = 0; tries < TRIES && System.nanoTime() < end; tries++) {
+    for (int tries = 0; tries < maxTries && System.nanoTime() < end; tries++) {
       List<Replicas.Digest> next = ask(end);
       // Keep earlier responses if the last round got fewer.
       digests = next.size() >= digests.size() ? next : digests;
@@ -104,7 +103,7 @@ final class ReplicaHashes {
     Duration left = Duration.ofNanos(end - System.nanoTime());
     try {
       return node.isRunning()
-          ? NodeStatus.hash(node.endpoint(), revision, left.compareTo(timeout) < 0 ? left : timeout)
+          ? NodeStatus.hash(node.endpoint(), revision, left.compareTo(TIMEOUT) < 0 ? left : TIMEOUT)
           : Optional.empty();
     } catch (IllegalStateException _) {
       // Its state is unknown, so it counts as not responding.

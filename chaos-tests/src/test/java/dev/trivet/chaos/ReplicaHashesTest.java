@@ -11,9 +11,11 @@ import dev.trivet.proto.etcd.HashKVResponse;
 import dev.trivet.proto.etcd.MaintenanceGrpc;
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -40,11 +42,32 @@ final class ReplicaHashesTest {
     }
   }
 
+  /** A node that fails all requests after the first few. */
+  private static final class FewHashes extends MaintenanceGrpc.MaintenanceImplBase {
+    private final AtomicInteger left;
+    private final int hash;
+
+    FewHashes(int responses, int hash) {
+      this.left = new AtomicInteger(responses);
+      this.hash = hash;
+    }
+
+    @Override
+    public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> caller) {
+      if (left.getAndDecrement() > 0) {
+        caller.onNext(HashKVResponse.newBuilder().setHashRevision(7).setHash(hash).build());
+        caller.onCompleted();
+      } else {
+        caller.onError(Status.DEADLINE_EXCEEDED.asException());
+      }
+    }
+  }
+
   private static Judgement judged(Duration scan, Duration limit) throws Exception {
     try (SmallStore store = new SmallStore(new SlowHash(scan, 1));
         MadeUpNodes nodes = new MadeUpNodes(new MadeUpNodes.One("n1", store.endpoint(), 0))) {
       nodes.startAll();
-      return new ReplicaHashes(nodes, Duration.ofMinutes(1), limit).judge();
+      return new ReplicaHashes(nodes, 2, limit).judge();
     }
   }
 
@@ -64,10 +87,9 @@ final class ReplicaHashesTest {
 
   @Test
   void aDifferenceCountsThoughAnotherNodeNeverAnswers() throws Exception {
-    Duration patience = Duration.ofSeconds(1);
-    try (SmallStore one = new SmallStore(new SlowHash(Duration.ZERO, 1));
-        SmallStore other = new SmallStore(new SlowHash(Duration.ZERO, 2));
-        SmallStore silent = new SmallStore(new SlowHash(Duration.ofDays(1), 1));
+    try (SmallStore one = new SmallStore(new FewHashes(2, 1));
+        SmallStore other = new SmallStore(new FewHashes(2, 2));
+        SmallStore silent = new SmallStore(new FewHashes(0, 1));
         MadeUpNodes nodes =
             new MadeUpNodes(
                 new MadeUpNodes.One("n1", one.endpoint(), 0),
@@ -75,8 +97,8 @@ final class ReplicaHashesTest {
                 new MadeUpNodes.One("n3", silent.endpoint(), 0))) {
       nodes.startAll();
 
-      // The last round has no time left when it comes to compare.
-      Judgement judgement = new ReplicaHashes(nodes, patience, Duration.ofMillis(2_600)).judge();
+      // A round takes two responses of a node, so the second gets none.
+      Judgement judgement = new ReplicaHashes(nodes, 2, Duration.ofMinutes(10)).judge();
 
       assertThat(judgement.outcome()).isEqualTo(Outcome.BROKEN);
     }
