@@ -100,6 +100,41 @@ test_hazards() {
   ((i < 100)) || fail "Docker has logged $i probes"
 }
 
+status_is() { [[ $(ON_TIMEOUT=10 on "$manager" node inspect -f '{{.Status.State}}' "n$1") == "$2" ]]; } # status_is SERVER STATUS
+
+# return_at_expiry WORKER FOLLOWER SECONDS: whether the worker, which boots so long after a power cut, has a session and yet is down.
+# Its old session expires 8.5 to 16.5 s after the cut. While the only follower stalls, the leader cannot finish the new registration.
+return_at_expiry() {
+  local boot
+  lab kill-node "$1" >/dev/null
+  { sleep "$3" && lab start-node "$1" >/dev/null; } &
+  boot=$!
+  sleep 8.5
+  lab briefly 7 pause "$2" -- resume "$2"
+  wait "$boot" || fail "server $1 has not started"
+  within 120 "it has a session" eval "on $1 info -f '{{.Swarm.LocalNodeState}}' | grep -x active"
+  sleep 5
+  status_is "$1" down
+}
+
+test_late_return() {
+  local follower worker attempt=0
+  manager=$(swarm_leader)
+  read -r follower worker < <(others "$manager" | paste -sd' ')
+  on "$manager" node demote "n$worker" >/dev/null
+  within 60 "it is a worker" eval "on $worker info -f '{{.Swarm.ControlAvailable}}' | grep -x false"
+  # The worker must not wait for the manager that stalls.
+  lab exec "$follower" iptables -I INPUT -s "$LAB_NET.$worker" -p tcp --dport 2377 -j REJECT --reject-with tcp-reset
+  until return_at_expiry "$worker" "$follower" $((4 + attempt % 3 * 2)); do
+    ((++attempt < 20)) || fail "swarm has never kept the server down; this Docker may not have the fault"
+    within 120 "it is ready" status_is "$worker" ready
+  done
+  within 120 "the server that swarm kept down is ready" status_is "$worker" ready
+  lab exec "$follower" iptables -D INPUT 1
+  on "$manager" node promote "n$worker" >/dev/null
+  await_recovery
+}
+
 trivet_leader() { trivet cluster status -o json | sed -n 's/.*"leader": *"n\([0-9]\)".*/\1/p' | head -n 1; }
 kill_trivet_leader() {
   local leader

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
  */
 public final class TcpConnection {
   private static final int MAX_LISTED = 1_000;
+  private static final int ANY_PORT = 0;
 
   private static final byte AF_INET = 2;
   private static final byte AF_INET6 = 10;
@@ -60,19 +61,26 @@ public final class TcpConnection {
 
   /** Up to 1,000 established ones that have sent their oldest data this often again in vain. */
   public static List<TcpConnection> unanswered(int retransmissions) throws IOException {
-    return list(TCP_ESTABLISHED, retransmissions);
+    return list(TCP_ESTABLISHED, ANY_PORT, retransmissions);
   }
 
   /** Up to 1,000 that wait for the first response of their peer. */
   public static List<TcpConnection> connecting() throws IOException {
-    return list(TCP_SYN_SENT, 0);
+    return list(TCP_SYN_SENT, ANY_PORT, 0);
   }
 
-  private static List<TcpConnection> list(int state, int retransmissions) throws IOException {
+  /** Up to 1,000 established ones with this local port. */
+  public static List<TcpConnection> acceptedAt(int port) throws IOException {
+    return list(TCP_ESTABLISHED, port, 0);
+  }
+
+  private static List<TcpConnection> list(int state, int localPort, int retransmissions)
+      throws IOException {
+    byte[] pattern = ByteBuffer.allocate(ID_BYTES).putShort((short) localPort).array();
     List<TcpConnection> found = new ArrayList<>();
     for (byte family : new byte[] {AF_INET, AF_INET6}) {
       exchange(
-          request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, family, 1 << state, new byte[ID_BYTES]),
+          request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, family, 1 << state, pattern),
           message -> {
             int count = message.get(2) == RETRANSMIT_TIMER ? Byte.toUnsignedInt(message.get(3)) : 0;
             if (count >= retransmissions && found.size() < MAX_LISTED) {

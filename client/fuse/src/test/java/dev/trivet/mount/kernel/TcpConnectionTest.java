@@ -32,6 +32,18 @@ final class TcpConnectionTest {
   }
 
   @Test
+  void onlyTheServersEndIsListedAsAcceptedAtItsPort() throws IOException {
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);
+        Socket client = new Socket(LOOPBACK, server.getLocalPort());
+        Socket _ = server.accept()) {
+      List<TcpConnection> accepted = TcpConnection.acceptedAt(server.getLocalPort());
+
+      assertThat(accepted).hasSize(1);
+      assertThat(accepted.getFirst().peer()).isEqualTo(client.getLocalSocketAddress());
+    }
+  }
+
+  @Test
   void anAbortFailsOnlyItsConnection() throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK);
         ServerSocket otherServer = new ServerSocket(0, 1, LOOPBACK);

@@ -86,7 +86,8 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
       duties.repeat("swarm-members", MANAGER_INTERVAL, this::readMembers);
       duties.repeat("server-probes", ProbeTracker.PROBE_INTERVAL, this::probeAll);
       duties.repeat("silence-reports", QUICK_INTERVAL, this::report);
-      duties.repeat("stale-connections", SLOW_INTERVAL, new StaleConnections(this)::abort);
+      duties.repeat(
+          "stale-connections", SLOW_INTERVAL, new StaleConnections(this, nanoTime)::abort);
     }
   }
 
@@ -112,8 +113,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
    */
   @Override
   public boolean hasReturned(String serverId) {
-    if (!serverId.equals(members.ownId())
-        && !(silences.hasEverResponded(serverId) && silences.of(serverId).isZero())) {
+    if (!serverId.equals(members.ownId()) && !silences.isResponding(serverId)) {
       return false;
     }
     try {
@@ -140,6 +140,10 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
 
   boolean hasEverResponded(String serverId) {
     return silences.hasEverResponded(serverId);
+  }
+
+  boolean isResponding(String serverId) {
+    return silences.isResponding(serverId);
   }
 
   /** Those that have not responded to this server for the set time. */
@@ -215,7 +219,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
     silences.retain(peers.stream().map(Members.Peer::id).collect(Collectors.toSet()));
     for (Members.Peer peer : peers) {
       // A worker's firewall may drop connections to the managers' port.
-      boolean isInDoubt = !silences.hasEverResponded(peer.id()) || !silences.of(peer.id()).isZero();
+      boolean isInDoubt = !silences.isResponding(peer.id());
       silences.recordProbe(peer.id());
       for (int port : isInDoubt ? List.of(peer.port(), GOSSIP_PORT) : List.of(peer.port())) {
         Thread.ofVirtual().name("server-probe").start(() -> probe(peer, port));

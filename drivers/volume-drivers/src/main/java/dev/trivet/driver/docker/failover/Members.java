@@ -6,6 +6,7 @@ import dev.trivet.docker.swarm.EvictionLabels;
 import dev.trivet.proto.services.SilenceReport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The swarm, as this server last saw it.
@@ -36,8 +37,7 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
         servers,
         servers.stream()
             .filter(server -> !server.id().equals(ownId) && !server.address().isEmpty())
-            .map(server ->
-                Peer.of(server.id(), isVoter(server) ? server.managerAddress() : server.address()))
+            .map(Members::peerOf)
             .limit(MAX_PEERS)
             .toList());
   }
@@ -57,9 +57,23 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
     return servers.stream().filter(Members::isVoter).count() == 1;
   }
 
+  /** The port of this server's swarm manager. */
+  int ownPort() {
+    return find(ownId).map(own -> peerOf(own).port()).orElse(SWARM_PORT);
+  }
+
+  /** A server that has left the swarm and joined it again stays down under its old id. */
+  boolean isDownWithoutSuccessor(String serverId) {
+    return find(serverId)
+        .filter(down ->
+            servers.stream()
+                .filter(server -> peerOf(server).host().equals(peerOf(down).host()))
+                .allMatch(SwarmNode::isDown))
+        .isPresent();
+  }
+
   boolean isHidden(String serverId) {
-    return servers.stream()
-        .anyMatch(server -> server.id().equals(serverId) && EvictionLabels.isHidden(server));
+    return find(serverId).filter(EvictionLabels::isHidden).isPresent();
   }
 
   /** Whether a majority of all managers have had no response from the server for this long. */
@@ -74,6 +88,14 @@ record Members(String ownId, List<SwarmNode> servers, List<Peer> peers) {
                         report -> report.getSilentMillisOrDefault(serverId, 0) >= limit.toMillis()))
             .count();
     return votes * 2 > managers.size();
+  }
+
+  private Optional<SwarmNode> find(String serverId) {
+    return servers.stream().filter(server -> server.id().equals(serverId)).findFirst();
+  }
+
+  private static Peer peerOf(SwarmNode server) {
+    return Peer.of(server.id(), isVoter(server) ? server.managerAddress() : server.address());
   }
 
   private static boolean isVoter(SwarmNode server) {

@@ -32,6 +32,10 @@ final class ProbeTracker {
     return unanswered.containsKey(server);
   }
 
+  synchronized boolean isResponding(String server) {
+    return hasEverResponded(server) && of(server).isZero();
+  }
+
   /**
    * The time between the first and the last probe that have had an interval for their response. It
    * is zero for a server that has never responded, because a firewall may hide a healthy one.

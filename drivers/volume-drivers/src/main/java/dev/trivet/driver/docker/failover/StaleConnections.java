@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +25,8 @@ import org.slf4j.LoggerFactory;
  *       for the lost server's gossip port.
  * </ul>
  *
- * <p>Confined to one thread.
+ * <p>It also aborts the connections from {@link DownServers}, which makes them register again.
+ * Confined to one thread.
  */
 final class StaleConnections {
   private static final Logger LOG = LoggerFactory.getLogger(StaleConnections.class);
@@ -32,18 +34,32 @@ final class StaleConnections {
   private static final Duration FAILOVER_INTERVAL = Duration.ofMillis(100);
 
   private final LostServers servers;
+  private final LongSupplier nanoTime;
+  private final DownServers downServers = new DownServers();
   private boolean wasChecked;
   private boolean canAbort;
 
-  StaleConnections(LostServers servers) {
+  StaleConnections(LostServers servers, LongSupplier nanoTime) {
     this.servers = servers;
+    this.nanoTime = nanoTime;
   }
 
   /** Returns the time until the next call. */
   Duration abort() throws IOException {
-    Set<String> silent = servers.silentHosts();
-    if (servers.members().peers().isEmpty() || !canAbort() || silent.isEmpty()) {
-      return servers.isFailingOver() ? FAILOVER_INTERVAL : INTERVAL;
+    Members members = servers.members();
+    if (!members.peers().isEmpty() && canAbort()) {
+      abortTo(servers.silentHosts());
+      for (String host :
+          downServers.overdueHosts(members, servers::isResponding, nanoTime.getAsLong())) {
+        abortFrom(host, members.ownPort());
+      }
+    }
+    return servers.isFailingOver() ? FAILOVER_INTERVAL : INTERVAL;
+  }
+
+  private void abortTo(Set<String> silent) throws IOException {
+    if (silent.isEmpty()) {
+      return;
     }
     for (TcpConnection connection : TcpConnection.connecting()) {
       InetSocketAddress peer = connection.peer();
@@ -61,7 +77,18 @@ final class StaleConnections {
             hostOf(peer));
       }
     }
-    return servers.isFailingOver() ? FAILOVER_INTERVAL : INTERVAL;
+  }
+
+  private static void abortFrom(String host, int managerPort) throws IOException {
+    for (TcpConnection connection : TcpConnection.acceptedAt(managerPort)) {
+      if (hostOf(connection.peer()).equals(host)) {
+        connection.abort();
+        LOG.info(
+            getMarker("LostManagers.reconnecting"),
+            "aborted a connection from the server at {}, which responds but is down in the swarm, so that it registers again",
+            host);
+      }
+    }
   }
 
   private boolean isManagerPort(InetSocketAddress address) {
