@@ -101,18 +101,29 @@ test_hazards() {
 }
 
 status_is() { [[ $(ON_TIMEOUT=10 on "$manager" node inspect -f '{{.Status.State}}' "n$1") == "$2" ]]; } # status_is SERVER STATUS
+has_session() { [[ $(on "$1" info -f '{{.Swarm.LocalNodeState}}') == active ]]; }
+# Docker does not start its part of the swarm if it was cut off in the middle of a demotion.
+# shellcheck disable=SC2016  # the server expands it
+is_worker() {
+  lab exec "$1" sh -ec 'cd /var/lib/docker/swarm; [ -z "$(ls raft)" ]; openssl x509 -noout -subject -in certificates/swarm-node.crt' | grep swarm-worker &&
+    has_session "$1"
+}
 
 # return_at_expiry WORKER FOLLOWER SECONDS: whether the worker, which boots so long after a power cut, has a session and yet is down.
-# Its old session expires 8.5 to 16.5 s after the cut. While the only follower stalls, the leader cannot finish the new registration.
+# A session that began just before the cut expires 13 to 16.5 s after it.
+# While the only follower stalls, the leader cannot finish the new registration, for which the worker waits 5 s.
 return_at_expiry() {
   local boot
+  lab restart-docker "$1" >/dev/null
+  within 120 "it has a session" has_session "$1"
   lab kill-node "$1" >/dev/null
   { sleep "$3" && lab start-node "$1" >/dev/null; } &
   boot=$!
-  sleep 8.5
-  lab briefly 7 pause "$2" -- resume "$2"
+  sleep 9
+  # The lab's own pause would wait for the boot.
+  lab exec "$2" sh -c 'pkill -STOP -F /run/docker.pid; sleep 7; pkill -CONT -F /run/docker.pid'
   wait "$boot" || fail "server $1 has not started"
-  within 120 "it has a session" eval "on $1 info -f '{{.Swarm.LocalNodeState}}' | grep -x active"
+  within 120 "it has a session" has_session "$1"
   sleep 5
   status_is "$1" down
 }
@@ -121,17 +132,25 @@ test_late_return() {
   local follower worker attempt=0
   manager=$(swarm_leader)
   read -r follower worker < <(others "$manager" | paste -sd' ')
+  on "$manager" swarm update --dispatcher-heartbeat 5s >/dev/null
   on "$manager" node demote "n$worker" >/dev/null
-  within 60 "it is a worker" eval "on $worker info -f '{{.Swarm.ControlAvailable}}' | grep -x false"
+  within 120 "it is a worker" is_worker "$worker"
+  # A driver that starts after the registration changes the list of plugins, which also makes Docker register again.
+  on "$manager" node update --availability drain "n$worker" >/dev/null
+  within 120 "its agent has stopped" has_no_container "$worker" trivet-driver_agent
+  on "$worker" rm -f trivet-volume-driver >/dev/null
   # The worker must not wait for the manager that stalls.
   lab exec "$follower" iptables -I INPUT -s "$LAB_NET.$worker" -p tcp --dport 2377 -j REJECT --reject-with tcp-reset
-  until return_at_expiry "$worker" "$follower" $((4 + attempt % 3 * 2)); do
+  until return_at_expiry "$worker" "$follower" $((12 - attempt % 3)); do
     ((++attempt < 20)) || fail "swarm has never kept the server down; this Docker may not have the fault"
     within 120 "it is ready" status_is "$worker" ready
   done
   within 120 "the server that swarm kept down is ready" status_is "$worker" ready
+  on "$manager" logs trivet-volume-driver 2>&1 | grep LostManagers.reconnecting || fail "it is ready without the driver's help"
   lab exec "$follower" iptables -D INPUT 1
+  on "$manager" node update --availability active "n$worker" >/dev/null
   on "$manager" node promote "n$worker" >/dev/null
+  on "$manager" swarm update --dispatcher-heartbeat "$LAB_HEARTBEAT" >/dev/null
   await_recovery
 }
 
