@@ -82,9 +82,14 @@ public final class DurableEntries {
     } finally {
       afterwards.run();
     }
+    // A request that began later, on another stream, may have appended the same entries first.
+    CompletableFuture<Void> all;
+    synchronized (this) {
+      all = latest;
+    }
     return response.thenCompose(reply ->
         reply.getResult() == AppendResult.SUCCESS
-            ? before.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
+            ? all.thenCompose(_ -> whenFlushed(reply, flushIndex, 1))
             : CompletableFuture.completedFuture(reply));
   }
 

@@ -4,6 +4,7 @@ import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.replicate.log.DurableEntries;
 import dev.trivet.replicate.log.DurableVotes;
+import dev.trivet.replicate.ratis.AtomicAppend;
 import dev.trivet.replicate.ratis.DemotedVoters;
 import dev.trivet.replicate.ratis.LearnerTimer;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
  *   <li>rejects requests for another node: a new incarnation may reuse an address, and must not
  *       vote or acknowledge for the old one;
  *   <li>delays responses until the term, the vote, the entries and a received snapshot are on disk;
+ *   <li>makes each {@link AtomicAppend append atomic};
  *   <li>clears the "initializing" flag for a joining node that may vote, which Ratis omits for
  *       learners;
  *   <li>stops a learner's {@link LearnerTimer timer} before its promotion;
@@ -174,7 +176,8 @@ public final class RaftRpcGuard implements InvocationHandler {
 
   private CompletableFuture<AppendEntriesReplyProto> told(
       AppendEntriesRequestProto request, RaftServer.Division division) throws IOException {
-    CompletableFuture<AppendEntriesReplyProto> response = server.appendEntriesAsync(request);
+    CompletableFuture<AppendEntriesReplyProto> response =
+        AtomicAppend.append(server, division, request);
     demoted.follow(division);
     votes.sync();
     return response.thenCompose(reply ->

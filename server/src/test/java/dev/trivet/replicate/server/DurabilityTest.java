@@ -258,6 +258,24 @@ final class DurabilityTest {
   }
 
   @Test
+  void entriesThatALaterRequestAppendedFirstAreAcknowledgedWhenThatWriteIsOnDisk()
+      throws Throwable {
+    CompletableFuture<AppendEntriesReplyProto> write = new CompletableFuture<>();
+
+    var overtaken =
+        entries.append(
+            () -> {
+              var _ = entries.append(() -> write, () -> 0);
+              return taken();
+            },
+            () -> 0);
+
+    assertThat(overtaken).isNotDone();
+    write.complete(AppendEntriesReplyProto.getDefaultInstance());
+    assertThat(overtaken).isCompleted();
+  }
+
+  @Test
   void aRejectionIsSentAtOnce() throws Exception {
     CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
     logged.addAll(
@@ -423,11 +441,19 @@ final class DurabilityTest {
             method ->
                 switch (method) {
                   case "getRaftLog" -> standIn(RaftLog.class, _ -> 0L);
-                  case "getInfo" -> standIn(DivisionInfo.class, _ -> LifeCycle.State.RUNNING);
+                  case "getInfo" ->
+                      standIn(
+                          DivisionInfo.class,
+                          name -> name.equals("isFollower") ? true : LifeCycle.State.RUNNING);
                   default ->
                       standIn(
                           RaftConfiguration.class,
-                          name -> name.equals("getPeer") ? self : List.of());
+                          name ->
+                              switch (name) {
+                                case "getPeer" -> self;
+                                case "getLogEntryIndex" -> -1L;
+                                default -> List.of();
+                              });
                 });
     return server(method ->
         switch (method) {
