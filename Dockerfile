@@ -1,5 +1,5 @@
 # Builds Trivet's image from the sources, for the builder's architecture (x86-64 or arm64). It needs only Docker:
-#   docker build -t trivet:0.7.0 .
+#   docker build -t trivet:0.8.0 .
 # With JDK 25 and Maven installed, deploy/image/build does the same without a registry.
 
 # Needs JDK 25, Maven 3.10 and bash.

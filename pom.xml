@@ -9,7 +9,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.trivet</groupId>
   <artifactId>trivet-parent</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Trivet</name>
   <licenses>

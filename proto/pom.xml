@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.trivet</groupId>
     <artifactId>trivet-parent</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>trivet-proto</artifactId>
   <name>Trivet proto: wire and log messages, and the one error table</name>

@@ -6,7 +6,7 @@
   <!-- It has no parent, whose versions of other libraries would be forced on every project that imports it. -->
   <groupId>dev.trivet</groupId>
   <artifactId>trivet-bom</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Trivet bill of materials</name>
   <licenses>

@@ -1,7 +1,7 @@
 # How to use the chart: docs/how-to/deploy-kubernetes.md
 
 # Built from the repository's Dockerfile.
-image: trivet:0.7.0
+image: trivet:0.8.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.trivet</groupId>
     <artifactId>trivet-parent</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>trivet-cli</artifactId>

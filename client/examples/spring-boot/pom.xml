@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <trivet.version>0.7.0</trivet.version>
+    <trivet.version>0.8.0</trivet.version>
   </properties>
 
   <dependencyManagement>

@@ -11,7 +11,7 @@ public final class StoreFormat {
   static final byte BASE = 3;
 
   /** The highest format that this build opens. */
-  static final byte NEWEST = 13;
+  static final byte NEWEST = 14;
 
   static final byte[] KEY = "format".getBytes(UTF_8);
 

@@ -30,7 +30,7 @@ final class InstallerStepsIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath();
 
   /** The default of the wrapper. */
-  private static final String IMAGE = "trivet:0.7.0";
+  private static final String IMAGE = "trivet:0.8.0";
 
   @TempDir private Path directory;
   private final List<String> printed = new ArrayList<>();

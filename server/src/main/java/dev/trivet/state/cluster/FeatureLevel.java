@@ -55,8 +55,11 @@ public final class FeatureLevel {
   /** The commands, fields and rules of version 0.7. */
   public static final int VERSION_0_7 = 10;
 
+  /** The commands, fields and rules of version 0.8. */
+  public static final int VERSION_0_8 = 11;
+
   /** The highest level that this build supports. */
-  public static final int HIGHEST = VERSION_0_7;
+  public static final int HIGHEST = VERSION_0_8;
 
   private FeatureLevel() {}
 

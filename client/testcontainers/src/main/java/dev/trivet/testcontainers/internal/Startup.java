@@ -18,7 +18,7 @@ import org.testcontainers.utility.DockerImageName;
 
 /** Starts containers, and waits for their nodes. */
 public final class Startup {
-  public static final DockerImageName IMAGE = DockerImageName.parse("trivet:0.7.0");
+  public static final DockerImageName IMAGE = DockerImageName.parse("trivet:0.8.0");
   public static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

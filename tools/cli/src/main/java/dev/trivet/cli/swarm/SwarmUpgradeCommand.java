@@ -15,12 +15,12 @@ import picocli.CommandLine.Option;
       "",
       "A node restarts only while the other two hold all data. The upgrade stops at the first failure."
           + " Its last step, finalizing, cannot be undone.",
-      "Example: trivet swarm upgrade --image trivet:0.7.0"
+      "Example: trivet swarm upgrade --image trivet:0.8.0"
     })
 final class SwarmUpgradeCommand extends SessionCommand {
   static final String IMAGE =
       "An image on the manager, or in a registry if the name has a slash (default: the image that"
-          + " this command runs in, or trivet:0.7.0).";
+          + " this command runs in, or trivet:0.8.0).";
 
   @Option(names = "--image", paramLabel = "IMAGE", description = IMAGE)
   private String image = "";
