@@ -52,17 +52,17 @@ test_upgrade_preempts() {
   require_no_preemption
 }
 
-# From 0.6.0, back to it, and forward again, while the database has its files open.
+# From 0.7.0, back to it, and forward again, while the database has its files open.
 test_released_chart() {
-  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-2d0479d5-0.6.0.tar} before
+  local n released=$IMAGE archive=${RELEASED_ARCHIVE:-$home/deploy/target/image/release-1195c995-0.7.0.tar} before
   if kubectl get namespace/trivet &>/dev/null; then replace_lab; fi
   mkdir released
-  git -C "$home" archive 2d0479d5:deploy/helm | tar -C released -x
+  git -C "$home" archive 1195c995:deploy/helm | tar -C released -x
   if [[ -n ${RELEASED_ARCHIVE:-} || -s $archive ]]; then
-    released=trivet:0.6.0
+    released=trivet:0.7.0
     for n in 1 2 3; do lab load "$n" "$archive"; done
   fi
-  say "the chart of 0.6.0 runs $released"
+  say "the chart of 0.7.0 runs $released"
   helm install trivet ./released -n trivet --create-namespace --set "image=$released,nodes.servers={n1,n2,n3}" --wait --wait-for-jobs
   start_web
   connect_database
@@ -73,7 +73,7 @@ test_released_chart() {
   set_values --set "image=$NEW_IMAGE" --wait --timeout 10m
   within 180 "only new nodes, drivers and keepers run" are_upgraded
   helm rollback trivet -n trivet --wait --timeout 10m
-  NEW_IMAGE=$released within 180 "only those of 0.6.0 run" are_upgraded
+  NEW_IMAGE=$released within 180 "only those of 0.7.0 run" are_upgraded
   require_no_failed_commit
   [[ $(containers) == "$before" ]] || fail "the way back restarted an application: $before became $(containers)"
   test_upgrade

@@ -108,15 +108,14 @@ refuses_second_writer() {
 }
 
 stops_at_broken_image() {
-  printf 'FROM %s\nENTRYPOINT ["/bin/busybox", "false"]\n' "$(image_id trivet:0.6.0)" | DOCKER_BUILDKIT=0 on 1 build -q -t trivet:broken - >/dev/null
+  printf 'FROM %s\nENTRYPOINT ["/bin/busybox", "false"]\n' "$(image_id trivet:0.7.0)" | DOCKER_BUILDKIT=0 on 1 build -q -t trivet:broken - >/dev/null
   tasks trivet_node-{1,2,3} >"$work/tasks"
   if in_image swarm upgrade --image trivet:broken; then fail "the upgrade to a broken image succeeded"; fi
   [[ $(tasks trivet_node-{1,2,3} | comm -12 "$work/tasks" - | wc -l) == 2 ]] || fail "the upgrade did not stop at the first node"
 }
 
 test_upgrade() {
-  install_release 2d0479d5 trivet:0.6.0
-  refuses_second_writer
+  install_release 1195c995 trivet:0.7.0
   ensure_postgres
   start_commits
   stops_at_broken_image
@@ -125,16 +124,16 @@ test_upgrade() {
 }
 
 test_way_back() {
-  install_release 2d0479d5 trivet:0.6.0
+  install_release 1195c995 trivet:0.7.0
   ensure_postgres
   start_commits
   in_image swarm upgrade --no-finalize --image "$image" || fail "the upgrade failed"
   runs_image "$image" || fail "a service still has the old image"
-  wrapped swarm upgrade --no-finalize --image trivet:0.6.0 || fail "the way back failed"
-  runs_image trivet:0.6.0 || fail "a service still has the new image"
+  wrapped swarm upgrade --no-finalize --image trivet:0.7.0 || fail "the way back failed"
+  runs_image trivet:0.7.0 || fail "a service still has the new image"
   require_no_failed_commit
   # A node may still be fetching the extents of the last commits.
-  within 60 "the status of 0.6.0 finds no problem" wrapped swarm status
+  within 60 "the status of 0.7.0 finds no problem" wrapped swarm status
   require_only_ssh 1 2 3
 }
 
@@ -146,6 +145,7 @@ test_upgrade_050() {
   shell_on 1 <<<'TRIVET_IMAGE=trivet:0.6.0 trivet swarm upgrade --no-finalize --image trivet:0.6.0' || fail "the upgrade to 0.6.0 failed"
   refuses 'the upgrade to 0.6.0 was not finalized' upgrade --image "$image"
   wrapped cluster finalize-upgrade
+  refuses_second_writer
   start_commits
   upgrade_as_printed
   require_only_ssh 1 2 3

@@ -367,14 +367,14 @@ final class DamageSweepTest {
     return all;
   }
 
-  /** That of 0.6.0 has mirrors, like the repositories of the other tests. */
+  /** From 0.6.0 on they have mirrors, like the repositories of the other tests. */
   static List<Path> releasedRepositories() throws IOException, URISyntaxException {
     try (Stream<Path> files =
         Files.list(
             Path.of(requireNonNull(DamageSweepTest.class.getResource("/upgrade")).toURI()))) {
       return files
           .filter(file -> file.getFileName().toString().matches("backup-.*\\.zip"))
-          .filter(file -> !file.endsWith("backup-2d0479d5.zip"))
+          .filter(file -> !file.toString().matches(".*-(2d0479d5|1195c995)\\.zip"))
           .sorted()
           .toList();
     }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs that use the documented API of 0.6.0 must link against today's jars. */
+/** Programs that use the documented API of 0.7.0 must link against today's jars. */
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 final class ApiCompatibilityIT {
@@ -59,7 +59,7 @@ final class ApiCompatibilityIT {
   /** Classes can move between jars, so the jars are compared as one set. */
   @Test
   void theDocumentedApiIsBinaryCompatible() throws Exception {
-    List<Path> released = new ArrayList<>(jars(Version.releasedLibraries(Release.V0_6, directory)));
+    List<Path> released = new ArrayList<>(jars(Version.releasedLibraries(Release.V0_7, directory)));
     List<Path> current =
         new ArrayList<>(
             jars(Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib"))));
@@ -98,7 +98,7 @@ final class ApiCompatibilityIT {
 
   private Path releasedTestcontainers(List<Path> released)
       throws IOException, InterruptedException {
-    Path sources = Version.sources(Release.V0_6, directory, "client/testcontainers/src/main/java");
+    Path sources = Version.sources(Release.V0_7, directory, "client/testcontainers/src/main/java");
     Path classes = Files.createDirectory(directory.resolve("classes"));
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", classes.toString()));
     arguments.addAll(List.of("-cp", String.join(File.pathSeparator, classPath(released))));

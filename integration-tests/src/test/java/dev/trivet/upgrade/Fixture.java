@@ -19,9 +19,9 @@ import java.util.zip.ZipOutputStream;
 
 /**
  * The data directories, backup repositories and standbys that the releases wrote, holding {@link
- * SampleData}, {@link LevelTwoData}, and {@link LevelSixData} or {@link LevelSevenData}, and from
- * 0.5.0 on {@link LevelEightData}. Every later version must open them: never replace an archive to
- * make a test pass.
+ * SampleData}, {@link LevelTwoData}, and {@link LevelSixData} or {@link LevelSevenData}, from 0.5.0
+ * on {@link LevelEightData}, and from 0.7.0 on {@link LevelTenData}. Every later version must open
+ * them: never replace an archive to make a test pass.
  */
 final class Fixture {
   static final String NODE = "n1";
@@ -86,10 +86,13 @@ final class Fixture {
         }
         case V0_3 -> backUpAndCrash(nodes, version, directory);
         case V0_4 -> new LevelSevenFixture(nodes, version, directory).backUpAndCrash(standby);
-        case V0_5, V0_6 -> {
+        case V0_5, V0_6, V0_7 -> {
           LevelEightData.write(nodes.endpoints());
           if (release != Release.V0_5) {
             LevelEightData.reportEviction(nodes.endpoints());
+          }
+          if (release.compareTo(Release.V0_7) >= 0) {
+            LevelTenData.write(nodes.endpoints());
           }
           try (SampleStack stack = new SampleStack(directory)) {
             new LevelSevenFixture(nodes, version, directory)

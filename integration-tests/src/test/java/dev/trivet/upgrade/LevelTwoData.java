@@ -104,7 +104,12 @@ final class LevelTwoData {
     assertThat(root.volumes().list())
         .extracting(VolumeRecord::getName)
         .filteredOn(name ->
-            !List.of(Load.NAME, LevelSixData.VOLUME, LevelSevenData.VOLUME, LevelEightData.VOLUME)
+            !List.of(
+                    Load.NAME,
+                    LevelSixData.VOLUME,
+                    LevelSevenData.VOLUME,
+                    LevelEightData.VOLUME,
+                    LevelTenData.UNSAVED)
                 .contains(name))
         .containsExactlyInAnyOrder(SampleData.VOLUME, VOLUME, "clone", "shared");
     assertThat(root.volumes().get(VOLUME).getDurability()).isEqualTo(Durability.DURABILITY_CLOSE);

@@ -49,7 +49,7 @@ final class LockedCounterIT {
   /** No mount may be fenced, and the programs never call fsync. */
   @Test
   void throughAnUpgradeOfNodesAndMountsAndAKilledLeader() throws Exception {
-    Version released = Version.released(Release.V0_6, directory);
+    Version released = Version.released(Release.V0_7, directory);
     try (Nodes nodes = newNodes();
         TrivetClient client = connect(nodes);
         LockedCounter counter = new LockedCounter(directory, VOLUME, /* syncs= */ false)) {
@@ -67,7 +67,7 @@ final class LockedCounterIT {
         counter.awaitProgress(NAMES);
       }
       assertThat(client.settings().finalizeUpgrade().getPreviousLevel())
-          .isEqualTo(Release.V0_6.featureLevel);
+          .isEqualTo(Release.V0_7.featureLevel);
       counter.awaitProgress(NAMES);
 
       counter.stop("n1");

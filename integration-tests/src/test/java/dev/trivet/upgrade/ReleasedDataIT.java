@@ -42,7 +42,7 @@ final class ReleasedDataIT {
       SampleData.verify(nodes.endpoints());
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
         assertOldMountIsRejected(root);
-        assertFinalized(root);
+        assertFinalized(root, Release.V0_1);
       }
       SampleData.verify(nodes.endpoints());
       nodes.restart(Fixture.NODE, Version.current());
@@ -62,7 +62,7 @@ final class ReleasedDataIT {
       verifyLevelTwo(nodes);
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root);
+        assertFinalized(root, Release.V0_2);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -80,7 +80,7 @@ final class ReleasedDataIT {
       assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root);
+        assertFinalized(root, Release.V0_3);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -104,7 +104,7 @@ final class ReleasedDataIT {
       assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root);
+        assertFinalized(root, Release.V0_4);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
@@ -122,15 +122,15 @@ final class ReleasedDataIT {
       nodes.start(Fixture.NODE, Version.current());
       List<String> repository = Fixture.unpackRepository(release, directory);
       nodes.awaitReady();
-      verifyLevelEight(nodes);
+      verifyRecords(nodes, release);
       assertReplayed();
 
       try (TrivetClient root = SampleData.root(nodes.endpoints())) {
-        assertFinalized(root);
+        assertFinalized(root, release);
       }
 
       nodes.restart(Fixture.NODE, Version.current());
-      verifyLevelEight(nodes);
+      verifyRecords(nodes, release);
       // The new backup shares the release's fragments.
       run(nodes, repository, "backup", "create", "--keep", "1");
       run(nodes, repository, "backup", "verify");
@@ -156,13 +156,16 @@ final class ReleasedDataIT {
         case V0_1, V0_2 -> {}
         case V0_3 -> LevelSixData.verifyVolume(nodes.endpoints(), LevelSixData.SAVED_FILE);
         case V0_4 -> LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
-        case V0_5, V0_6 -> {
+        case V0_5, V0_6, V0_7 -> {
           LevelSevenData.verify(nodes.endpoints(), Stage.LAST_BACKUP);
           LevelEightData.verifyVolume(nodes.endpoints());
           SampleStack.verify(run(nodes, repository, "backup", "definitions", "-o", "json"));
           run(nodes, repository, "backup", "definitions", "--restore-webhooks");
           LevelEightData.verifyWebhook(nodes.endpoints());
         }
+      }
+      if (release.compareTo(Release.V0_7) >= 0) {
+        LevelTenData.verifyRestored(nodes.endpoints());
       }
     }
   }
@@ -184,7 +187,7 @@ final class ReleasedDataIT {
         assertThatThrownBy(() -> root.keys().put(key, key))
             .isInstanceOfSatisfying(
                 TrivetException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.STANDBY));
-        assertFinalized(root);
+        assertFinalized(root, release);
         run(nodes, List.of(), "standby", "promote");
         var _ = root.keys().put(key, key);
       }
@@ -195,10 +198,11 @@ final class ReleasedDataIT {
     }
   }
 
-  /** The node has raised the level of an earlier release before it served. */
-  private static void assertFinalized(TrivetClient root) {
+  /** A node raises a level below that of 0.6.0 before it serves. */
+  private static void assertFinalized(TrivetClient root, Release release) {
     FinalizeUpgradeResponse response = Upgrades.finalizeUpgrade(root);
-    assertThat(response.getPreviousLevel()).isEqualTo(ServedLevel.LOWEST);
+    assertThat(response.getPreviousLevel())
+        .isEqualTo(Math.max(release.featureLevel, ServedLevel.LOWEST));
     assertThat(response.getFeatureLevel()).isEqualTo(FeatureLevel.HIGHEST);
   }
 
@@ -228,11 +232,14 @@ final class ReleasedDataIT {
     return run.out();
   }
 
-  private static void verifyLevelEight(Nodes nodes) throws IOException {
+  private static void verifyRecords(Nodes nodes, Release release) throws IOException {
     verifyLevelSeven(nodes, Stage.CRASH);
     LevelEightData.verifyVolume(nodes.endpoints());
     LevelEightData.verifyWebhook(nodes.endpoints());
     LevelEightData.verifyRecords(nodes.endpoints());
+    if (release.compareTo(Release.V0_7) >= 0) {
+      LevelTenData.verify(nodes.endpoints());
+    }
   }
 
   private static void verifyLevelSeven(Nodes nodes, Stage stage) throws IOException {

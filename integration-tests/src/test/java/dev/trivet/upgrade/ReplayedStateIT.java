@@ -16,9 +16,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Each release's log leads to the state that it led to in 0.6.0. If it does not, a rule of apply
- * has changed below its feature level, and nodes of two versions would diverge. Never change a
- * hash.
+ * Each release's log leads to the state that it led to in 0.6.0, or in that release if it is later.
+ * If it does not, a rule of apply has changed below its feature level, and nodes of two versions
+ * would diverge. Never change a hash.
  */
 final class ReplayedStateIT {
   @TempDir private Path directory;
@@ -30,7 +30,8 @@ final class ReplayedStateIT {
     "V0_3, 127, 6d0c9862439be64a",
     "V0_4, 375, 085d1348e3945bab",
     "V0_5, 1935, 51a51e167c543c62",
-    "V0_6, 1925, 2daf2d1db567c05f"
+    "V0_6, 1925, 2daf2d1db567c05f",
+    "V0_7, 1941, 1577f68b27b7ac23"
   })
   void aReleasesLogGivesTheRecordedState(Release release, long lastIndex, String hash)
       throws IOException {

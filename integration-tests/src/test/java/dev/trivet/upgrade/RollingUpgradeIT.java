@@ -34,6 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Three nodes move from a release to this version, back, and forward again, under load. */
 @Tag("long")
@@ -86,7 +88,7 @@ final class RollingUpgradeIT {
 
   /** The first node of this version finalizes the earlier upgrade, and can still go back. */
   @Test
-  void anUpgradeFromTheLastReleaseWorksAlthoughItWasNeverFinalized() throws Exception {
+  void anUpgradeWorksAlthoughTheOneBeforeWasNeverFinalized() throws Exception {
     Version released = Version.released(Release.V0_6, directory);
     try (Nodes nodes = newNodes()) {
       nodes.bootstrapAt(Release.V0_5.featureLevel);
@@ -123,9 +125,10 @@ final class RollingUpgradeIT {
   /**
    * RocksDB encodes the index of a file differently if its keys are evenly spaced, as these are.
    */
-  @Test
-  void theLastReleaseReadsTheStoreFilesOfThisVersion() throws Exception {
-    Version released = Version.released(Release.V0_6, directory);
+  @ParameterizedTest
+  @EnumSource(from = "V0_6")
+  void aReleaseReadsTheStoreFilesOfThisVersion(Release release) throws Exception {
+    Version released = Version.released(release, directory);
     ByteString prefix = ByteString.copyFromUtf8("many/");
     ByteString value = ByteString.copyFromUtf8("v".repeat(1000));
     int count = 2000;
@@ -150,9 +153,9 @@ final class RollingUpgradeIT {
     }
   }
 
-  @Test
-  void anUpgradeFromTheLastReleaseLosesNothingAndStopsNoNode() throws Exception {
-    Release release = Release.V0_6;
+  @ParameterizedTest
+  @EnumSource(from = "V0_6")
+  void anUpgradeLosesNothingAndStopsNoNode(Release release) throws Exception {
     Version released = Version.released(release, directory);
     Version current = Version.current();
     try (Nodes nodes = newNodes()) {
@@ -193,7 +196,7 @@ final class RollingUpgradeIT {
 
   @Test
   void pgbenchHasNoFailedCommitOnAnOldOrANewMountDuringAnUpgrade() throws Exception {
-    Release release = Release.V0_6;
+    Release release = Release.V0_7;
     assumeTrue(MountProcess.obstacle().isEmpty(), MountProcess.obstacle());
     var _ = ForeignProgram.PSQL.require();
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -252,7 +255,7 @@ final class RollingUpgradeIT {
 
   @Test
   void aGrownClusterHealsWithMixedVersionsAndIsFinalizedWithoutItsLostMember() throws Exception {
-    Version released = Version.released(Release.V0_6, directory);
+    Version released = Version.released(Release.V0_7, directory);
     try (Nodes nodes = newNodes();
         Nodes added = new Nodes(directory, Map.of("n4", NodeProcess.Addresses.free()));
         TrivetClient root = SampleData.root(nodes.endpoints())) {

@@ -18,8 +18,8 @@ final class VersionLiteralsTest {
   private static final Path ROOT = Path.of("../..");
   private static final String IMAGE_TAG = "trivet:(\\d+(?:\\.\\d+)+(?:-\\w+)?)";
 
-  /** An older installation is upgraded through it. */
-  private static final String PREVIOUS_RELEASE = "0.6.0";
+  /** An upgrade can go back to it. */
+  private static final String PREVIOUS_RELEASE = "0.7.0";
 
   @ParameterizedTest
   @CsvSource({

@@ -1,11 +1,9 @@
-package dev.trivet.manual;
+package dev.trivet.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.examples.PutAndGet;
-import dev.trivet.foreign.ForeignProgram;
 import dev.trivet.local.LocalCluster;
 import java.io.File;
 import java.io.IOException;
@@ -22,12 +20,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The library works on its oldest supported runtime, without Trivet's other modules or flags. */
+/**
+ * The last release's examples compile and run with this library, without Trivet's other modules or
+ * flags.
+ */
 @Tag("long")
-final class ExamplesOnJava21IT {
+final class ReleasedExamplesIT {
   private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
+  private static final String SOURCES = "client/examples/src/main/java/dev/trivet/examples";
   private static final String DEPENDENCIES =
-      "{grpc,netty,protobuf,proto,guava,failureaccess,gson,perfmark}-*.jar";
+      "{grpc,netty,protobuf,proto,guava,failureaccess,gson,perfmark,jspecify}-*.jar";
   private static final Map<String, String> LAST_LINES =
       Map.of(
           "PutAndGet", "examples/config/size = large",
@@ -42,14 +44,14 @@ final class ExamplesOnJava21IT {
 
   @Test
   void everyExampleRuns() throws Exception {
-    String java = ForeignProgram.JAVA_21.require().toString();
-    assertThat(run(java, "--version").getFirst()).matches("\\w+ 21\\b.*");
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    Path sources = Version.sources(Release.V0_7, directory, SOURCES).resolve(SOURCES);
 
     try (LocalCluster cluster = LocalCluster.at(directory, 1, List.of(QUICK_START))) {
       cluster.startAll();
       cluster.awaitReady(Duration.ofMinutes(2));
       for (Map.Entry<String, String> example : LAST_LINES.entrySet()) {
-        String main = PutAndGet.class.getPackageName() + "." + example.getKey();
+        String main = sources.resolve(example.getKey() + ".java").toString();
         assertThat(run(java, QUICK_START, "-cp", classPath(), main, cluster.endpoints().getFirst()))
             .endsWith(example.getValue());
       }
@@ -58,7 +60,7 @@ final class ExamplesOnJava21IT {
 
   private static String classPath() throws IOException, URISyntaxException {
     List<String> entries = new ArrayList<>();
-    for (Class<?> type : List.of(PutAndGet.class, TrivetClient.class, ErrorCode.class)) {
+    for (Class<?> type : List.of(TrivetClient.class, ErrorCode.class)) {
       entries.add(
           Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI()).toString());
     }
