@@ -37,27 +37,29 @@
 
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. -->
     <!-- Not 3.3.1: see "Upgrading Ratis" in docs/design/ratis.md. -->
     <ratis.version>3.3.0</ratis.version>
+    <!-- The one that this Ratis was compiled against. -->
+    <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <!-- After an update, run RollingUpgradeIT: the last release must read the store's files. -->
     <rocksdb.version>11.14.0</rocksdb.version>
-    <!-- Not 1.86: it fails with the Netty of Spring Boot 3.5, which the client supports. -->
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- A runtime rejects code from a newer generator, so this is the oldest runtime that the client supports. Micronaut 4 sets it. -->
-    <protobuf.generator.version>3.25.8</protobuf.generator.version>
+    <!-- A runtime rejects code from a newer generator, so this is the runtime that Micronaut 5.2 sets. Quarkus and Spring Boot set later ones. -->
+    <protobuf.generator.version>4.34.1</protobuf.generator.version>
     <netty.version>4.2.22.Final</netty.version>
+    <guava.version>33.8.0-jre</guava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <nimbus-jose.version>10.11.1</nimbus-jose.version>
+    <nimbus-jose.version>11.0</nimbus-jose.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
     <commons-compress.version>1.28.0</commons-compress.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <httpcore.version>5.5.1</httpcore.version>
     <httpclient.version>5.7</httpclient.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
@@ -68,7 +70,6 @@
     <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- Comes with protobuf-java-util; named since reports are written with it. -->
     <gson.version>2.15.0</gson.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -82,11 +83,16 @@
     <archunit.version>1.5.1</archunit.version>
     <awaitility.version>4.4.1</awaitility.version>
     <awssdk.version>2.61.10</awssdk.version>
+    <docker-java.version>3.7.1</docker-java.version>
     <fray.version>0.9.2</fray.version>
+    <javassist.version>3.33.0-GA</javassist.version>
     <jazzer.version>0.30.0</jazzer.version>
     <japicmp.version>1.1.0</japicmp.version>
+    <!-- Not 0.8.8: Maven cannot resolve its dependency io.vertx:vertx-grpc:4.5.32. -->
     <jetcd.version>0.8.7</jetcd.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <lucene.version>10.6.1</lucene.version>
+    <opentest4j.version>1.3.0</opentest4j.version>
     <selenium.version>4.55.0</selenium.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <spotless.version>3.12.0</spotless.version>
@@ -135,6 +141,20 @@
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
         <version>${junit.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${awssdk.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.github.docker-java</groupId>
+        <artifactId>docker-java-bom</artifactId>
+        <version>${docker-java.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -286,9 +306,39 @@
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-server-api</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-common</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-proto</artifactId>
+        <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-thirdparty-misc</artifactId>
+        <version>${ratis-thirdparty.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
@@ -334,13 +384,6 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
-        <exclusions>
-          <!-- Annotations, which others bring in a version that the rest of the build has. -->
-          <exclusion>
-            <groupId>com.google.errorprone</groupId>
-            <artifactId>error_prone_annotations</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <!-- The Prometheus client's data model and text formats. Its protobuf format is left out. -->
@@ -349,9 +392,19 @@
         <version>${prometheus.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-model</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.apache.commons</groupId>
         <artifactId>commons-compress</artifactId>
         <version>${commons-compress.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.httpcomponents.core5</groupId>
@@ -390,8 +443,35 @@
         </exclusions>
       </dependency>
       <dependency>
+        <groupId>org.apache.sshd</groupId>
+        <artifactId>sshd-core</artifactId>
+        <version>${sshd.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.slf4j</groupId>
+            <artifactId>jcl-over-slf4j</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.sshd</groupId>
+        <artifactId>sshd-common</artifactId>
+        <version>${sshd.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.slf4j</groupId>
+            <artifactId>jcl-over-slf4j</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
@@ -420,17 +500,31 @@
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
-        <!-- Compares the client's API with the released one (Apache-2.0). It runs with gRPC's Guava. -->
+        <groupId>com.tngtech.archunit</groupId>
+        <artifactId>archunit-junit5-api</artifactId>
+        <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.tngtech.archunit</groupId>
+        <artifactId>archunit</artifactId>
+        <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.opentest4j</groupId>
+        <artifactId>opentest4j</artifactId>
+        <version>${opentest4j.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Compares the client's API with the released one (Apache-2.0). -->
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp</artifactId>
         <version>${japicmp.version}</version>
         <scope>test</scope>
-        <exclusions>
-          <exclusion>
-            <groupId>com.google.guava</groupId>
-            <artifactId>guava</artifactId>
-          </exclusion>
-        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.javassist</groupId>
+        <artifactId>javassist</artifactId>
+        <version>${javassist.version}</version>
       </dependency>
       <dependency>
         <!-- Drives Chromium in the console's tests (Apache-2.0), without the manager that downloads browsers. -->
@@ -444,6 +538,11 @@
             <artifactId>selenium-manager</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-api</artifactId>
+        <version>${selenium.version}</version>
       </dependency>
       <dependency>
         <groupId>org.awaitility</groupId>
@@ -487,17 +586,6 @@
         </exclusions>
       </dependency>
       <dependency>
-        <!-- The HTTP client of backups and imports (Apache-2.0). Unlike the JDK's, it can abort an upload, and tries every address of a host. -->
-        <groupId>software.amazon.awssdk</groupId>
-        <artifactId>apache5-client</artifactId>
-        <version>${awssdk.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>software.amazon.awssdk</groupId>
-        <artifactId>url-connection-client</artifactId>
-        <version>${awssdk.version}</version>
-      </dependency>
-      <dependency>
         <!-- Controls the schedule of threads in tests (Apache-2.0), without its command line. -->
         <groupId>org.pastalab.fray</groupId>
         <artifactId>fray-core</artifactId>
@@ -521,6 +609,27 @@
         <scope>test</scope>
       </dependency>
       <dependency>
+        <groupId>org.pastalab.fray</groupId>
+        <artifactId>fray-rmi</artifactId>
+        <version>${fray.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pastalab.fray.instrumentation</groupId>
+        <artifactId>fray-instrumentation-agent</artifactId>
+        <version>${fray.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>${kotlin.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.jetbrains</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <!-- Fuzzes the S3 parsers (Apache-2.0). -->
         <groupId>com.code-intelligence</groupId>
         <artifactId>jazzer</artifactId>
@@ -536,8 +645,34 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-params</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-engine</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -587,6 +722,12 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
           <version>3.11.0</version>
+          <configuration>
+            <!-- For dependency:analyze, which cannot see what is loaded by name, or what only some modules use of the list above. -->
+            <ignoredUnusedDeclaredDependencies>*</ignoredUnusedDeclaredDependencies>
+            <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
+            <failOnWarning>true</failOnWarning>
+          </configuration>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -660,7 +801,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
           <executions>
             <execution>
               <phase>verify</phase>

@@ -11,11 +11,6 @@
   <artifactId>trivet-proto</artifactId>
   <name>Trivet proto: wire and log messages, and the one error table</name>
 
-  <properties>
-    <!-- Programs that use the library need only Java 21. -->
-    <maven.compiler.release>21</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <!-- Compiled against a later runtime, the generated code would call methods that this one lacks. -->
@@ -38,6 +33,11 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.prometheus</groupId>
+      <artifactId>prometheus-metrics-model</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <!-- For dev.trivet.duties, which the server and the drivers use. -->
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
@@ -46,6 +46,16 @@
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-engine</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.opentest4j</groupId>
+      <artifactId>opentest4j</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

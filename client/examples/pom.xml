@@ -14,13 +14,16 @@
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
-    <maven.compiler.release>21</maven.compiler.release>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-proto</artifactId>
     </dependency>
   </dependencies>
 </project>

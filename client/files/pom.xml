@@ -12,18 +12,22 @@
   <artifactId>trivet-files</artifactId>
   <name>Trivet file system core</name>
 
-  <properties>
-    <maven.compiler.release>21</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-proto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-stub</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.trivet</groupId>

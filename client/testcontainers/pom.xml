@@ -12,18 +12,22 @@
   <artifactId>trivet-testcontainers</artifactId>
   <name>Trivet for Testcontainers</name>
 
-  <properties>
-    <maven.compiler.release>21</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-proto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.testcontainers</groupId>
       <artifactId>testcontainers</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.github.docker-java</groupId>
+      <artifactId>docker-java-api</artifactId>
     </dependency>
   </dependencies>
 

@@ -44,11 +44,9 @@ final class FrameworksIT {
   /** Keep docs/how-to/java-frameworks.md in step. */
   private static final Map<String, String> BOMS =
       Map.of(
-          "spring-boot-current", BOOT + "4.2.1",
-          "spring-boot-previous", BOOT + "4.1.0",
-          "spring-boot-3", BOOT + "3.5.16",
-          "quarkus", "io.quarkus:quarkus-bom:3.33.2",
-          "micronaut", "io.micronaut.platform:micronaut-platform:4.10.8");
+          "spring-boot", BOOT + "4.2.1",
+          "quarkus", "io.quarkus:quarkus-bom:4.0.2.1",
+          "micronaut", "io.micronaut.platform:micronaut-platform:5.2.11");
 
   @TempDir static Path directory;
   private static OutsideMaven maven;
@@ -71,7 +69,7 @@ final class FrameworksIT {
             .formatted(coordinates("com.example:all:1"), modules));
     maven.run(
         directory,
-        "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+        "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath",
         "-Dmdep.outputFile=class-path");
     compile("micronaut", SOURCES.resolve("Smoke.java"));
 

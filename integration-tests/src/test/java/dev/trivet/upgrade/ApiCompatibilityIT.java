@@ -189,8 +189,8 @@ final class ApiCompatibilityIT {
         .forEach(field -> parts.add(field.getType() + " " + field.getName()));
     addSupertypes(type, parts);
     parts.removeIf(part -> part.matches(".*dev.trivet.[\\w./]*internal.*"));
-    // It has no public member.
-    parts.remove("is com.google.protobuf.GeneratedFile");
+    // The code of protobuf 3 had other base classes, so the upgrade steps say to compile again.
+    parts.removeIf(part -> part.contains("GeneratedMessageV3"));
     return parts;
   }
 

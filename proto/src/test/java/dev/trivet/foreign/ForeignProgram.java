@@ -71,7 +71,6 @@ public enum ForeignProgram {
   STRACE("strace", "strace"),
   XFS_IO("xfs_io", "xfsprogs"),
   TOFU("tofu", "opentofu", Source.CONDA_FORGE),
-  JAVA_21("java21", "openjdk=21", Source.CONDA_FORGE),
   TRAEFIK("traefik", "traefik", Source.CONDA_FORGE);
 
   private static final List<Path> FOLDERS =

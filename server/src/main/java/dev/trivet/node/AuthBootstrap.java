@@ -57,7 +57,7 @@ final class AuthBootstrap {
     try (Passwords passwords = Passwords.configured()) {
       // A node that is only replaying its log must not spend its CPU time on this.
       Supplier<Future<HashedPassword>> hash =
-          Suppliers.memoize(() -> passwords.hash(password))::get;
+          Suppliers.memoize(() -> passwords.hash(password));
       BootstrapServer.retryUntil(
           this::isEnabled, "authentication is on", () -> enable(hash), options, fatal);
     }

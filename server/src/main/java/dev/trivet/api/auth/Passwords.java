@@ -82,7 +82,7 @@ public final class Passwords implements AutoCloseable {
 
   /** Made at the first login, because loading the JDK's ciphers would delay every node's start. */
   private final Supplier<HashFunction> fingerprints =
-      Suppliers.memoize(() -> Hashing.hmacSha256(salt().toByteArray()))::get;
+      Suppliers.memoize(() -> Hashing.hmacSha256(salt().toByteArray()));
 
   /** A dummy password hash, compared when there is no real one. */
   private final HashedPassword other;

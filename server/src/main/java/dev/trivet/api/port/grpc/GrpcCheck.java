@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * node could look healthy while every bidirectional stream fails.
  */
 final class GrpcCheck {
-  private static final String TESTED_VERSION = "1.85.1";
+  private static final String TESTED_VERSION = "1.86.0";
 
   /** The private fields that {@link GrpcFrames} reads, below {@code io.grpc.internal}. */
   private static final List<String> FIELDS =

@@ -9,7 +9,7 @@ final class GrpcCheckTest {
   @Test
   void anotherVersionIsRejected() {
     assertThatThrownBy(() -> GrpcCheck.require("1.87.0", List.of()))
-        .hasMessageContaining("tested only with grpc-java 1.85.1, but found version 1.87.0");
+        .hasMessageContaining("tested only with grpc-java 1.86.0, but found version 1.87.0");
   }
 
   @Test

@@ -61,7 +61,7 @@ final class Session {
     this.blocks = blocks;
     this.watches = watches;
     this.timeout = timeout;
-    this.outcome = Suppliers.memoize(() -> losses.add(this, core.outcome()))::get;
+    this.outcome = Suppliers.memoize(() -> losses.add(this, core.outcome()));
   }
 
   /** Waits for the cluster up to the timeout, and for another mount as the settings say. */

@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Libraries that take a {@code Path}, in an unprivileged process on Java 21, through crashes. */
+/** Libraries that take a {@code Path}, in an unprivileged process, through crashes. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-final class LuceneOnJava21IT {
+final class LuceneIT {
   private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
   private static final String JARS =
       "{grpc,netty,protobuf,proto,guava,failureaccess,gson,perfmark,slf4j}-*.jar";
@@ -145,7 +145,7 @@ final class LuceneOnJava21IT {
             "--reuid=65534",
             "--regid=65534",
             "--clear-groups",
-            ForeignProgram.JAVA_21.require().toString(),
+            System.getProperty("java.home") + "/bin/java",
             QUICK_START,
             "-Xmx64m",
             "-Djdk.virtualThreadScheduler.maxPoolSize=1",
@@ -170,7 +170,7 @@ final class LuceneOnJava21IT {
           .orElseThrow()
           .kill();
       awaitCommits(program, commits() + 15);
-      assertThat(log()).contains("Java 21 as nobody");
+      assertThat(log()).contains("Java 25 as nobody");
     } finally {
       program.destroyForcibly().waitFor();
     }
