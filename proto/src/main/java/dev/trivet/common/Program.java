@@ -108,7 +108,7 @@ public final class Program implements AutoCloseable {
       String beginning = new String(stream.readNBytes(MAX_ERROR_BYTES), UTF_8);
       stream.transferTo(OutputStream.nullOutputStream());
       errors.complete(beginning);
-    } catch (IOException unused) {
+    } catch (IOException _) {
       errors.complete("");
     }
   }

@@ -138,7 +138,7 @@ public final class Duty implements AutoCloseable {
     Thread running = thread.get();
     try {
       return running == null || running.join(limit);
-    } catch (InterruptedException unused) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -177,7 +177,7 @@ public final class Duty implements AutoCloseable {
     long end = nanos.getAsLong() + pause.toNanos();
     for (long left = pause.toNanos(); left > 0; left = end - nanos.getAsLong()) {
       // A flag that a step has left set would turn the pause into a busy loop.
-      boolean unused = Thread.interrupted();
+      var _ = Thread.interrupted();
       if (isStopped || (isWoken && !isBackoff)) {
         break;
       }

@@ -114,7 +114,7 @@ public final class PemFiles {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(encoded));
-      } catch (InvalidKeySpecException ignored) {
+      } catch (InvalidKeySpecException _) {
         // A key of another algorithm: try the next one.
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every Java runtime has " + algorithm, e);
@@ -145,7 +145,7 @@ public final class PemFiles {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-      } catch (InvalidKeySpecException ignored) {
+      } catch (InvalidKeySpecException _) {
         // A key of another algorithm: try the next one.
       } catch (GeneralSecurityException e) {
         throw new IllegalStateException("every Java runtime has " + algorithm, e);
@@ -186,7 +186,7 @@ public final class PemFiles {
       signature.initVerify(verifying);
       signature.update(PROBE);
       return signature.verify(signed);
-    } catch (GeneralSecurityException ignored) {
+    } catch (GeneralSecurityException _) {
       // The keys are of different kinds.
       return false;
     }

@@ -349,7 +349,7 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
       files.makeAllDurable();
     } else {
       files.flushUnowned();
-      files.awaitClosed(unused -> true);
+      files.awaitClosed(_ -> true);
       state.changes().syncJournal();
     }
   }

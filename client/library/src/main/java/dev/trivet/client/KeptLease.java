@@ -61,7 +61,7 @@ public final class KeptLease implements AutoCloseable {
   public CompletableFuture<Void> closeAsync() {
     keeper.forget(this);
     if (end()) {
-      var unused = leases.endAsync(id).whenComplete((ignored, failure) -> revoked(failure));
+      var _ = leases.endAsync(id).whenComplete((_, failure) -> revoked(failure));
     }
     return closed.copy();
   }

@@ -262,7 +262,7 @@ final class LeaseKeeper implements AutoCloseable {
         synchronized (requests) {
           requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
         }
-      } catch (IllegalStateException ignored) {
+      } catch (IllegalStateException _) {
         // The stream has ended. Handling its end resends the renewal.
         ended(this, null);
       }

@@ -55,7 +55,7 @@ public final class SnapshotFile {
    * @throws IOException if it cannot be read
    */
   public static About verify(Path path) throws IOException {
-    return read(path, ignored -> {});
+    return read(path, _ -> {});
   }
 
   /**

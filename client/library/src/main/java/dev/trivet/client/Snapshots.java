@@ -126,7 +126,7 @@ public final class Snapshots {
                 request.getPartBuilder().getEndBuilder().setRevisionBump(revisionBump);
               }
               // Parts are idempotent, so they may be retried.
-              var unused =
+              var _ =
                   Blocking.on(
                       calls.startRepeatableWrite(AdminGrpc.getRestoreMethod(), request.build()));
               rows[0] += part.getRows().getRowsCount();

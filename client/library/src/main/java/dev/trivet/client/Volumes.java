@@ -117,7 +117,7 @@ public final class Volumes {
    * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE while it is mounted
    */
   public void delete(String name) {
-    var unused = delete(name, false);
+    var _ = delete(name, false);
   }
 
   /**

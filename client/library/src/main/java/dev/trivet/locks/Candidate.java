@@ -35,7 +35,7 @@ final class Candidate {
   static Candidate enter(
       TrivetClient client, ByteString name, ByteString value, Duration ttl, Duration limit) {
     Candidate candidate = new Candidate(client.leases().holdAsync(Math.max(1, ttl.toSeconds())));
-    var unused =
+    var _ =
         candidate
             .lease
             .thenCompose(kept ->
@@ -53,13 +53,12 @@ final class Candidate {
     }
     Throwable reason =
         failure.getCause() instanceof TimeoutException late ? late : Blocking.errorOf(failure);
-    var unused =
-        leave().whenComplete((ignored, ignoredFailure) -> turn.completeExceptionally(reason));
+    var _ = leave().whenComplete((_, _) -> turn.completeExceptionally(reason));
   }
 
   /** Leaves the queue. Completes when the cluster has recorded that, or cannot be reached. */
   private CompletableFuture<Void> leave() {
-    return lease.thenCompose(KeptLease::closeAsync).exceptionally(ignored -> null);
+    return lease.thenCompose(KeptLease::closeAsync).exceptionally(_ -> null);
   }
 
   /**
@@ -70,10 +69,10 @@ final class Candidate {
    */
   <T> CompletableFuture<T> turn(Function<Held, T> face) {
     CompletableFuture<T> response = turn.thenApply(face);
-    var unused =
-        response.whenComplete((ignored, ignoredFailure) -> {
+    var _ =
+        response.whenComplete((_, _) -> {
           if (response.isCancelled()) {
-            var unusedRevoke = leave();
+            var _ = leave();
           }
         });
     return response;

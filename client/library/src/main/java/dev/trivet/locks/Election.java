@@ -105,7 +105,7 @@ public final class Election {
             .setStartRevision(now.getHeader().getRevision() + 1)
             .build(),
         // If the leader cannot be read, the watch redelivers the response.
-        ignored -> leader().ifPresent(leader -> tell(leader, last, listener)));
+        _ -> leader().ifPresent(leader -> tell(leader, last, listener)));
   }
 
   private static void tell(

@@ -98,7 +98,7 @@ final class QueueEntry {
                 ? requireKept(lease)
                 : awaitDeletion(
                         before.getKvs(0), before.getHeader().getRevision() + 1, lease, endNanos)
-                    .thenCompose(ignored -> awaitTurn(lease, endNanos)));
+                    .thenCompose(_ -> awaitTurn(lease, endNanos)));
   }
 
   private CompletableFuture<QueueEntry> requireKept(KeptLease lease) {
@@ -131,7 +131,7 @@ final class QueueEntry {
     CompletableFuture<Object> first = CompletableFuture.anyOf(gone, watch.ended(), lease.lost());
     BackgroundThreads.onTimeout(
         first, Duration.ofNanos(left), () -> first.completeExceptionally(new TimeoutException()));
-    return first.handle((ignored, failure) -> {
+    return first.handle((_, failure) -> {
       watch.close();
       if (!lease.isAlive()) {
         throw lost();

@@ -46,7 +46,7 @@ public final class TrivetContainer extends GenericContainer<TrivetContainer> {
     super(image);
     this.imageName = image;
     if (Startup.isLocal(image)) {
-      withImagePullPolicy(unused -> false);
+      withImagePullPolicy(_ -> false);
     }
     waitingFor(new Ready().withStartupTimeout(Startup.TIMEOUT));
   }

@@ -44,7 +44,7 @@ final class Entries {
 
   /** Adds an inode unless it is cached already; returns the cached one. */
   Inode addIfAbsent(Attributes attributes) {
-    Inode inode = inodes.computeIfAbsent(attributes.getInode(), unused -> new Inode(attributes));
+    Inode inode = inodes.computeIfAbsent(attributes.getInode(), _ -> new Inode(attributes));
     touch(inode);
     return inode;
   }

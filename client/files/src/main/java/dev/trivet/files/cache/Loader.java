@@ -235,7 +235,7 @@ final class Loader {
       }
     } finally {
       synchronized (lock) {
-        requests.computeIfPresent(sequence, (unused, count) -> count == 1 ? null : count - 1);
+        requests.computeIfPresent(sequence, (_, count) -> count == 1 ? null : count - 1);
       }
     }
   }

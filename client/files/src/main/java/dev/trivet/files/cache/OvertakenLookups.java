@@ -37,7 +37,7 @@ final class OvertakenLookups {
     if (lookups == null) {
       lookups = new HashMap<>();
     }
-    return lookups.computeIfAbsent(new Name(parent.number(), name), unused -> new Lookup());
+    return lookups.computeIfAbsent(new Name(parent.number(), name), _ -> new Lookup());
   }
 
   void clear() {

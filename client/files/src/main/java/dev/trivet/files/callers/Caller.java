@@ -106,7 +106,7 @@ public final class Caller {
     waiting = null;
     recallRounds = 0;
     if (hasLeft) {
-      var unused = Thread.interrupted();
+      var _ = Thread.interrupted();
     }
   }
 

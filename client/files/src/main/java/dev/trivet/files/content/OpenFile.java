@@ -316,7 +316,7 @@ public final class OpenFile extends BufferedFile {
   }
 
   private static void onRejection(Decision decision, Consumer<RuntimeException> action) {
-    var unused =
+    var _ =
         decision
             .outcome()
             .exceptionally(failure -> {
@@ -345,7 +345,7 @@ public final class OpenFile extends BufferedFile {
         failure -> {
           synchronized (cache) {
             discardingTruncations--;
-            var unused = flushSealed();
+            var _ = flushSealed();
           }
         });
     return decision;

@@ -138,7 +138,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   public OpenFile track(Inode inode) {
     return files.computeIfAbsent(
         inode.number(),
-        unused -> {
+        _ -> {
           inode.pin();
           return new OpenFile(inode, cache, changes, this);
         });
@@ -377,7 +377,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
       }
     }
     pending.forEach((inode, journaled) ->
-        Futures.join(isNeeded.test(inode) ? journaled : journaled.exceptionally(unused -> null)));
+        Futures.join(isNeeded.test(inode) ? journaled : journaled.exceptionally(_ -> null)));
   }
 
   /**
@@ -423,7 +423,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
 
   /** As {@link #syncAll}, but includes removed files, whose data counts against the quota. */
   public void syncAccepted() {
-    writeBack(unused -> true, changes::drain);
+    writeBack(_ -> true, changes::drain);
   }
 
   /** As {@link #syncAll}, for the files that were dirty at the previous call too. */

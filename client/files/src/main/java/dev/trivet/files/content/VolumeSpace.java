@@ -175,7 +175,7 @@ public final class VolumeSpace {
         bytes,
         bytes,
         change,
-        unused -> {
+        _ -> {
           throw new ErrnoException(Errno.EDQUOT);
         });
   }

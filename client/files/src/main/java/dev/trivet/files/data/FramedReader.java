@@ -75,7 +75,7 @@ final class FramedReader {
     if (!slices.isEmpty()) {
       try {
         return readFromHolders(range, slices, target);
-      } catch (TrivetException unused) {
+      } catch (TrivetException _) {
         // Usually the cleaner has moved the bytes. Any other error recurs below.
         cache.forget(file(inode), offset, end);
       }
@@ -88,7 +88,7 @@ final class FramedReader {
     Map<String, List<ExtentSlice>> byHolder = new HashMap<>();
     for (ExtentSlice slice : slices) {
       byHolder
-          .computeIfAbsent(calls.holderOf(slice.partition()), unused -> new ArrayList<>())
+          .computeIfAbsent(calls.holderOf(slice.partition()), _ -> new ArrayList<>())
           .add(slice);
     }
     if (byHolder.size() == 1) {

@@ -106,7 +106,7 @@ final class ReadAhead {
 
   /** Extends the window, and returns the consecutive chunks with which the range begins. */
   private synchronized List<Chunk> plan(long inode, long offset, int length) {
-    Scan scan = scans.computeIfAbsent(inode, unused -> new Scan());
+    Scan scan = scans.computeIfAbsent(inode, _ -> new Scan());
     if (scans.size() > MAX_FILES) {
       scans.pollFirstEntry().getValue().reset();
     }
@@ -220,7 +220,7 @@ final class ReadAhead {
         if (length == 0) {
           release();
         } else {
-          var unused = BackgroundThreads.after(LIFETIME, this::free);
+          var _ = BackgroundThreads.after(LIFETIME, this::free);
         }
         fetched.complete(null);
       }
@@ -245,7 +245,7 @@ final class ReadAhead {
     }
 
     void free() {
-      var unused = fetched.thenRun(this::release);
+      var _ = fetched.thenRun(this::release);
     }
 
     private synchronized void release() {

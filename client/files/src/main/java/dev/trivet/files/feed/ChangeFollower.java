@@ -272,7 +272,7 @@ public final class ChangeFollower {
    */
   public void awaitSeenByOthers(long position, List<Long> used) {
     if (seenByOthers < position) {
-      var unused = Caller.await(() -> awaitAcknowledgements(position, used));
+      var _ = Caller.await(() -> awaitAcknowledgements(position, used));
     }
   }
 

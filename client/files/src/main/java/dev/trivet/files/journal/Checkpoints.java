@@ -63,7 +63,7 @@ final class Checkpoints {
       if (e.code() != ErrorCode.PRECONDITION_FAILED || checkpoint.getEpoch() == 0) {
         throw e;
       }
-      var unused =
+      var _ =
           learn(
               target.commit(
                   List.of(), 0, checkpoint.setLast(checkpoint.getAfter()).clearOpen().build()));

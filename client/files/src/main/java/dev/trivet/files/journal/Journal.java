@@ -310,7 +310,7 @@ public final class Journal implements AutoCloseable {
         if (unsent.isEmpty()) {
           hasWork.await();
         } else {
-          var unused = hasWork.awaitNanos(lingerLeftNanos());
+          var _ = hasWork.awaitNanos(lingerLeftNanos());
         }
       }
       return !isClosed;

@@ -24,7 +24,7 @@ public final class JournalEntry {
   /** Called by the journal's thread, in order, before the entry counts as committed. */
   @FunctionalInterface
   public interface Listener {
-    Listener NONE = (unusedFirst, unusedSecond) -> {};
+    Listener NONE = (_, _) -> {};
 
     /**
      * Gets the result of the first operation. Its attributes may include later accepted entries.

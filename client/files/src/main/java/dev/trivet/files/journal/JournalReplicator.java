@@ -104,7 +104,7 @@ final class JournalReplicator {
         while (isSending && durable < sequence) {
           wait();
         }
-      } catch (InterruptedException unused) {
+      } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
         return false;
       }
@@ -118,7 +118,7 @@ final class JournalReplicator {
     try {
       isDurable = replicate(sequence, turn);
       return isDurable;
-    } catch (TrivetException unused) {
+    } catch (TrivetException _) {
       // The wait has failed.
       return false;
     } finally {
@@ -212,7 +212,7 @@ final class JournalReplicator {
     if (syncCount == FREQUENT_SYNCS && !isWanted && !isClosed && MOUNTS.tryAcquire()) {
       try {
         waiter = network.newWaiter();
-      } catch (TrivetException unused) {
+      } catch (TrivetException _) {
         // The process has no descriptor left, which must not fail an fsync.
         MOUNTS.release();
         return;
@@ -228,7 +228,7 @@ final class JournalReplicator {
       do {
         Thread.sleep(MAINTENANCE_INTERVAL);
       } while (maintain());
-    } catch (InterruptedException unused) {
+    } catch (InterruptedException _) {
       close();
     }
   }

@@ -166,7 +166,7 @@ final class JournalSender implements Runnable {
         payload.setExtent(extent, offset);
         offset += payload.sizeBytes();
       }
-    } catch (ExecutionException | TimeoutException unused) {
+    } catch (ExecutionException | TimeoutException _) {
       // The payloads stay inline.
     }
   }

@@ -400,7 +400,7 @@ public final class FileLocks {
 
   /** Reports the mount's locks if the cluster has begun a new epoch. Called at each tick. */
   public void reportIfDue() {
-    var unused = granted.reportedEpoch();
+    var _ = granted.reportedEpoch();
   }
 
   /** Whether a file has a lock, or one is being requested. */

@@ -184,7 +184,7 @@ final class GrantedLocks {
         granted.putAll(files);
         isReported = false;
       }
-      var unused = reportedEpoch();
+      var _ = reportedEpoch();
     } finally {
       reporting.unlock();
     }

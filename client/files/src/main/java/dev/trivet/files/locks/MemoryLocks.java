@@ -77,7 +77,7 @@ record MemoryLocks(StoredFiles store, MountUpdater updates) implements LockKeepe
   /** If this is lost, the place expires by itself. */
   @Override
   public void endWait(LockEpoch epoch, long inode) {
-    var unused = call(request(epoch).setWaitEnded(inode));
+    var _ = call(request(epoch).setWaitEnded(inode));
   }
 
   private LocksRequest.Builder request(LockEpoch epoch) {

@@ -23,7 +23,7 @@ public final class Privileges {
       return;
     }
     if (before.getXattrBytes() != 0) {
-      var unused = files.removeXattr(inode, CAPABILITIES);
+      var _ = files.removeXattr(inode, CAPABILITIES);
     }
     int mode = before.getMode() & Modes.PERMISSION_BITS;
     int dropped =
@@ -32,7 +32,7 @@ public final class Privileges {
                 ? Modes.SET_USER_ID
                 : Modes.SET_USER_ID | Modes.SET_GROUP_ID);
     if (dropsSetIds && dropped != 0) {
-      var unused =
+      var _ =
           files.setAttributes(
               SetAttributes.newBuilder().setInode(inode).setMode(mode & ~dropped).build());
     }

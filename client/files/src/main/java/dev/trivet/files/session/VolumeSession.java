@@ -172,13 +172,13 @@ public final class VolumeSession extends ClientSession {
 
   /** As {@link DataPath#read}, with retries. */
   public int read(long inode, long offset, ByteBuffer target) {
-    return calls().retry("ReadFile", unused -> data.read(inode, offset, target));
+    return calls().retry("ReadFile", _ -> data.read(inode, offset, target));
   }
 
   /** As {@link DataPath#upload}, with retries. */
   public WriteExtentResponse upload(List<ByteBuffer> content) {
     calls().requireWritable();
-    return calls().retry("WriteExtent", unused -> data.upload(content));
+    return calls().retry("WriteExtent", _ -> data.upload(content));
   }
 
   /** As {@link DataPath#changed}. */

@@ -168,7 +168,7 @@ final class Acknowledger implements RenewalAcknowledgements {
         request.setPartlySeen(partly);
         partlyPassedOn = partly;
       }
-      var unused =
+      var _ =
           cluster.call(
               MountSessionsGrpc.getAcknowledgeMethod(),
               request.setSessionId(cluster.sessionId()).build());

@@ -148,7 +148,7 @@ final class DelegationReturner {
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
       // The return is in the journal already, or the response with the grant is still under way.
-      var unused = unfinished.tryDrain();
+      var _ = unfinished.tryDrain();
     }
     unfinished.finishWriteBacks(
         inode -> appendJournaled(ImmutableRangeSet.of(Ownership.rangeOf(inode))));
@@ -256,7 +256,7 @@ final class DelegationReturner {
         if (flush.getValue().state() != Future.State.SUCCESS) {
           journaled.remove(Ownership.rangeOf(flush.getKey()));
           unfinished.writingBack(flush.getKey(), flush.getValue());
-          var unused = flush.getValue().whenComplete((result, failure) -> wakeUps.release());
+          var _ = flush.getValue().whenComplete((result, failure) -> wakeUps.release());
         }
       }
       appendJournaled(journaled);

@@ -228,7 +228,7 @@ public final class SharedVolume {
         follower.await(isDone, limit);
         return true;
       });
-    } catch (TrivetException unused) {
+    } catch (TrivetException _) {
       // The caller has left, so no program gets the result.
     }
   }

@@ -155,7 +155,7 @@ public abstract class BufferedFile {
       wasDirty = false;
       if (proposed != null && !proposed.joined.isDone() && buffer.isDirty()) {
         // All writes that arrive until the decision then share one layer (group commit).
-        return proposed.joined.thenCompose(unused -> flushNow());
+        return proposed.joined.thenCompose(_ -> flushNow());
       }
       return flushNow();
     }
@@ -185,7 +185,7 @@ public abstract class BufferedFile {
         return joined(null);
       }
       if (buffer.waiting.isEmpty() || isFailed) {
-        var unused = flush();
+        var _ = flush();
       }
       return joined(buffer.waiting.peekFirst());
     }

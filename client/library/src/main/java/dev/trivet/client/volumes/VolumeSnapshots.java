@@ -65,7 +65,7 @@ public final class VolumeSnapshots {
    */
   public void delete(String volume, String name) {
     DeleteSnapshot request = DeleteSnapshot.newBuilder().setVolume(volume).setName(name).build();
-    var unused = attempts.writeOnce(VolumeSnapshotsGrpc.getDeleteMethod(), request);
+    var _ = attempts.writeOnce(VolumeSnapshotsGrpc.getDeleteMethod(), request);
   }
 
   /**

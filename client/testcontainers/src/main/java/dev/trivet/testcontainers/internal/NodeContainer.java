@@ -23,7 +23,7 @@ public final class NodeContainer extends GenericContainer<NodeContainer> {
     this.address = address;
     this.peers = peers;
     if (Startup.isLocal(image)) {
-      withImagePullPolicy(unused -> false);
+      withImagePullPolicy(_ -> false);
     }
     withCreateContainerCmdModifier(create -> {
       if (create.getHostConfig() != null) {

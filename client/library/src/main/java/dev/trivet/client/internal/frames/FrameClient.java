@@ -181,7 +181,7 @@ public final class FrameClient implements AutoCloseable {
   private FrameConnection dial(String endpoint, long deadline, int outputBytes) {
     Endpoint parsed = Endpoint.parse(endpoint);
     SendBacklog backlog =
-        new SendBacklog(backlogs.computeIfAbsent(endpoint, ignored -> SendBacklog.newNodeLimit()));
+        new SendBacklog(backlogs.computeIfAbsent(endpoint, _ -> SendBacklog.newNodeLimit()));
     IOException failure = new UnknownHostException("unknown host");
     for (SocketAddress address : await(resolve(parsed), deadline)) {
       try {

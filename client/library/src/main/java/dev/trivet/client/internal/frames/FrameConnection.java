@@ -349,7 +349,7 @@ public final class FrameConnection implements AutoCloseable {
         socket) {
       // Another waiter keeps the descriptor open until its next wait.
       socket.shutdownOutput();
-    } catch (IOException ignored) {
+    } catch (IOException _) {
       // The node has already ended the connection.
     }
   }

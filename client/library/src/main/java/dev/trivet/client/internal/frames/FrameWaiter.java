@@ -44,7 +44,7 @@ public final class FrameWaiter implements AutoCloseable {
         }
       }
       if (timeoutNanos > 0) {
-        selector.select(ignored -> {}, Math.ceilDiv(timeoutNanos, 1_000_000));
+        selector.select(_ -> {}, Math.ceilDiv(timeoutNanos, 1_000_000));
       }
     } catch (ClosedChannelException | CancelledKeyException | ClosedSelectorException e) {
       // Another thread closed the connection, which the next poll reports.

@@ -29,7 +29,7 @@ public final class SocketMessages implements Messages {
   public static Messages open(FrameClient client, String endpoint, Duration timeout) {
     FrameConnection connection = client.connect(endpoint, timeout);
     try {
-      var unused = connection.call(SessionFrames.OPEN, timeout);
+      var _ = connection.call(SessionFrames.OPEN, timeout);
       return new SocketMessages(connection);
     } catch (RuntimeException e) {
       connection.close();

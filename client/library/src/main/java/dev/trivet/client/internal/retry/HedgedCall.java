@@ -42,8 +42,7 @@ final class HedgedCall<A> {
       Duration half = limit.dividedBy(2);
       Future<?> second = clientContext.later(() -> hedgedCall.askElsewhere(half), half.toMillis());
       if (second != null) {
-        var unused =
-            hedgedCall.result.whenComplete((ignored, ignoredFailure) -> second.cancel(false));
+        var _ = hedgedCall.result.whenComplete((_, _) -> second.cancel(false));
       }
     }
     return hedgedCall.result;
@@ -61,8 +60,8 @@ final class HedgedCall<A> {
       underWay++;
     }
     CompletableFuture<A> response = call.apply(limit);
-    var unused = result.whenComplete((ignored, ignoredFailure) -> response.cancel(false));
-    var unusedStage =
+    var _ = result.whenComplete((_, _) -> response.cancel(false));
+    var _ =
         response.whenComplete((value, failure) -> {
           if (failure == null) {
             result.complete(value);

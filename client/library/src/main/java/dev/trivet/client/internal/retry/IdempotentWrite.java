@@ -74,8 +74,8 @@ final class IdempotentWrite<Q, A> {
   CompletableFuture<A> start() {
     id = clientContext.numbers().take();
     Future<?> half = clientContext.later(this::askBeside, limit.toMillis() / 2);
-    var unused =
-        result.whenComplete((ignored, ignoredFailure) -> {
+    var _ =
+        result.whenComplete((_, _) -> {
           if (half != null) {
             half.cancel(false);
           }
@@ -109,8 +109,8 @@ final class IdempotentWrite<Q, A> {
               result.complete(answer);
             },
             error -> failed(number, error));
-    var unused =
-        result.whenComplete((ignored, ignoredFailure) -> {
+    var _ =
+        result.whenComplete((_, _) -> {
           if (isSentTwice || result.isCancelled()) {
             call.cancel("the response is no longer needed", null);
           }
@@ -239,7 +239,7 @@ final class IdempotentWrite<Q, A> {
             false,
             retryPolicy.soon(),
             RequestId.getDefaultInstance().toByteString(),
-            ignored -> answered.run(),
+            _ -> answered.run(),
             error -> {
               // A permission error is also a response, and shows whether the server deduplicates.
               if (clientContext.promise().isGiven()

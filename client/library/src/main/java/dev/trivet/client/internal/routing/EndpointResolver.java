@@ -91,7 +91,7 @@ final class EndpointResolver extends NameResolver {
     for (Endpoint endpoint : endpoints) {
       try {
         found.put(endpoint, endpoint.resolve());
-      } catch (UnknownHostException ignored) {
+      } catch (UnknownHostException _) {
         // The endpoint is left out of the result.
       }
     }

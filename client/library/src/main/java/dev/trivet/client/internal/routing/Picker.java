@@ -24,8 +24,7 @@ final class Picker extends SubchannelPicker {
   Picker(Map<String, Subchannel> byEndpoint, List<Subchannel> inTurn) {
     this.byEndpoint = Map.copyOf(byEndpoint);
     this.inTurn = List.copyOf(inTurn);
-    byEndpoint.forEach(
-        (name, node) -> names.computeIfAbsent(node, ignored -> new HashSet<>()).add(name));
+    byEndpoint.forEach((name, node) -> names.computeIfAbsent(node, _ -> new HashSet<>()).add(name));
   }
 
   @Override

@@ -8,8 +8,8 @@ public final class CancelledCalls {
   private CancelledCalls() {}
 
   public static void follow(CompletableFuture<?> result, ClientCall<?, ?> call) {
-    var unused =
-        result.whenComplete((ignored, ignoredFailure) -> {
+    var _ =
+        result.whenComplete((_, _) -> {
           if (result.isCancelled()) {
             call.cancel("the caller does not wait any more", null);
           }

@@ -29,7 +29,7 @@ public record ClientContext(
   public @Nullable ScheduledFuture<?> later(Runnable task, long millis) {
     try {
       return timer.schedule(task, millis, TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException ignored) {
+    } catch (RejectedExecutionException _) {
       return null;
     }
   }

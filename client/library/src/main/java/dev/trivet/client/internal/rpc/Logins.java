@@ -71,7 +71,7 @@ public final class Logins {
     }
     try {
       return new Login(known.user(), readPassword(passwordFile));
-    } catch (TrivetException ignored) {
+    } catch (TrivetException _) {
       // The file is being replaced.
       return known;
     }

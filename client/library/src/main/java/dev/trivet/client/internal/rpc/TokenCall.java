@@ -82,7 +82,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
           timed, Duration.ofMillis(millis), () -> timed.complete(Token.NONE));
       token = timed;
     }
-    var unused =
+    var _ =
         token.whenComplete((found, failure) -> {
           if (failure == null) {
             begin(found);

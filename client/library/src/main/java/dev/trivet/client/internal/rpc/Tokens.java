@@ -65,8 +65,7 @@ public final class Tokens {
   /** For calls that carry no token. */
   public static Tokens none() {
     return new Tokens(
-        Login.NOBODY,
-        ignored -> CompletableFuture.failedFuture(ErrorCode.AUTH_NOT_ENABLED.exception()));
+        Login.NOBODY, _ -> CompletableFuture.failedFuture(ErrorCode.AUTH_NOT_ENABLED.exception()));
   }
 
   public Logins logins() {

@@ -220,7 +220,7 @@ public class ClientSession implements AutoCloseable {
     LeaseTerms terms = lastGrant.terms();
     LeaseTerms longest =
         terms == null ? null : terms.toBuilder().setMillis(record.getTtlMillis()).build();
-    var unused = renew(longest, SessionGrant.RESUME_ATTEMPT);
+    var _ = renew(longest, SessionGrant.RESUME_ATTEMPT);
     isGivenBack = true;
     clock.end();
   }
@@ -299,14 +299,14 @@ public class ClientSession implements AutoCloseable {
   private void serveFlush(long request) {
     try {
       flush.run();
-    } catch (TrivetException unused) {
+    } catch (TrivetException _) {
       // The writes stay buffered, and their own write-back reports this. Waiting would not help.
     } finally {
       flushed = request;
       isFlushing.set(false);
     }
     if (closing.getCount() > 0 && !clock.isOver()) {
-      var unused = renewNow();
+      var _ = renewNow();
     }
   }
 

@@ -107,7 +107,7 @@ final class ConnectionSlot {
   private void moveTo(String endpoint) {
     connecting.lock();
     try {
-      var unused = current();
+      var _ = current();
       if (!isAt(endpoint) && isUsable(endpoint)) {
         connect(endpoint);
       }

@@ -211,7 +211,7 @@ public final class SessionCalls {
   void closeSession() {
     var method = VolumesGrpc.getCloseSessionMethod();
     CloseSessionRequest request = CloseSessionRequest.newBuilder().setSessionId(sessionId).build();
-    var unused =
+    var _ =
         retries.mode == SessionRetries.Mode.WAIT
             ? call(method, request)
             : once(method, request, CallOptions.DEFAULT);

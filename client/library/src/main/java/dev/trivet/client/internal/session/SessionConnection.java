@@ -145,11 +145,11 @@ public final class SessionConnection implements AutoCloseable {
         send(SessionFrames.SUBSCRIBE, lastNumber, encode(request));
       }
       current = requireNonNull(subscription);
-      var unused = acknowledge(request.getAcknowledged(), PartlySeen.getDefaultInstance());
+      var _ = acknowledge(request.getAcknowledged(), PartlySeen.getDefaultInstance());
       next = current.next;
     }
     try {
-      var unused = await(next, deadlineNanos);
+      var _ = await(next, deadlineNanos);
     } catch (TrivetException e) {
       synchronized (this) {
         subscription = null;

@@ -53,7 +53,7 @@ public final class BackgroundThreads {
   public static void onTimeout(CompletableFuture<?> future, Duration limit, Runnable action) {
     if (!future.isDone()) {
       Future<?> timeout = after(limit, () -> callBack(action));
-      var unused = future.whenComplete((result, failure) -> timeout.cancel(false));
+      var _ = future.whenComplete((result, failure) -> timeout.cancel(false));
     }
   }
 

@@ -51,7 +51,7 @@ public final class ReloadingContext extends SslContext {
           use(found);
           lastRead = found;
         }
-      } catch (TrivetException ignored) {
+      } catch (TrivetException _) {
         // A later handshake reads them again.
       }
     }

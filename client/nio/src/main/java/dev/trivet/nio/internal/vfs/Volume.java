@@ -147,7 +147,7 @@ public final class Volume {
           changed(session);
         }
         return result;
-      } catch (Session.Ended ignored) {
+      } catch (Session.Ended _) {
         // The next round waits for a new session.
       } catch (TrivetException | ErrnoException e) {
         throw Errnos.toException(e, path, null);
