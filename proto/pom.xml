@@ -98,11 +98,20 @@
           <checkStaleness>true</checkStaleness>
         </configuration>
         <executions>
+          <!-- The check for stale files sees only their times, so each generator's version has its own directory. -->
           <execution>
-            <goals>
-              <goal>compile</goal>
-              <goal>compile-custom</goal>
-            </goals>
+            <id>messages</id>
+            <goals><goal>compile</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/generated-sources/protobuf-${protobuf.generator.version}</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>services</id>
+            <goals><goal>compile-custom</goal></goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/generated-sources/grpc-${grpc.version}</outputDirectory>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -1,9 +1,11 @@
 package dev.trivet.upgrade;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
 import com.google.common.reflect.ClassPath;
+import com.google.protobuf.Message;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -53,6 +55,10 @@ final class ApiCompatibilityIT {
 
   private static final Pattern MESSAGE =
       Pattern.compile("dev\\.trivet\\.proto\\.(?![a-z.]*internal\\.)[a-z.]*[A-Z][\\w$]*");
+
+  /** Every message and builder has these, but only some versions of protoc override them. */
+  private static final Set<String> INHERITED =
+      Stream.of(Message.Builder.class.getMethods()).map(Method::getName).collect(toSet());
 
   @TempDir private Path directory;
 
@@ -133,7 +139,8 @@ final class ApiCompatibilityIT {
 
   /**
    * The versions of protoc differ in base classes and protected methods, which japicmp rejects. No
-   * program can extend these classes, so only what it can call and assign counts.
+   * program can extend these classes, so only what it can call and assign counts. The upgrade steps
+   * say to compile programs again.
    */
   private static void assertMessagesCompatible(List<Path> released, List<Path> current)
       throws IOException, ClassNotFoundException {
@@ -179,6 +186,10 @@ final class ApiCompatibilityIT {
   private static Set<String> usableParts(Class<?> type) {
     Set<String> parts = new TreeSet<>();
     for (Method method : type.getMethods()) {
+      if (!method.getDeclaringClass().getName().startsWith("dev.trivet.")
+          || INHERITED.contains(method.getName())) {
+        continue;
+      }
       parts.add(
           (Modifier.isStatic(method.getModifiers()) ? "static " : "")
               + method.getName()
@@ -189,8 +200,7 @@ final class ApiCompatibilityIT {
         .forEach(field -> parts.add(field.getType() + " " + field.getName()));
     addSupertypes(type, parts);
     parts.removeIf(part -> part.matches(".*dev.trivet.[\\w./]*internal.*"));
-    // The code of protobuf 3 had other base classes, so the upgrade steps say to compile again.
-    parts.removeIf(part -> part.contains("GeneratedMessageV3"));
+    parts.removeIf(part -> part.contains("GeneratedMessage"));
     return parts;
   }
 
