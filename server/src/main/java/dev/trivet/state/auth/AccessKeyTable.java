@@ -140,6 +140,31 @@ public final class AccessKeyTable {
                 + name);
   }
 
+  private static boolean hasRoom(Rows rows, String user) {
+    List<AccessKeyRecord> all = all(rows);
+    return all.size() < MAX_KEYS
+        && all.stream().filter(each -> userOf(each).equals(user)).count() < MAX_KEYS_PER_USER;
+  }
+
+  /**
+   * Brings a key back with its restored bucket, unless its id is in use, its user is gone, or there
+   * is no room.
+   */
+  public static void restore(EntryContext context, AccessKeyRecord key, String bucket) {
+    Rows rows = context.rows();
+    if (!key.getSettings().getBucket().equals(bucket)
+        || ObjectQueries.bucket(rows, bucket) == null) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("the access key is not for the restored bucket");
+    }
+    boolean isEnabled = Counter.AUTH_ENABLED.in(rows) != 0;
+    if (find(rows, key.getId()) == null
+        && (!isEnabled || AuthRows.user(rows, userOf(key)) != null)
+        && hasRoom(rows, userOf(key))) {
+      write(
+          context, key.toBuilder().setIsUnconfirmed(key.getIsUnconfirmed() || !isEnabled).build());
+    }
+  }
+
   private static void write(EntryContext context, AccessKeyRecord key) {
     context.rows().put(Table.ACCESS_KEY, AuthRows.nameKey(key.getId()), key.toByteArray());
   }
@@ -161,9 +186,7 @@ public final class AccessKeyTable {
       if (unusable != null) {
         return unusable;
       }
-      List<AccessKeyRecord> all = all(context.rows());
-      long ofUser = all.stream().filter(each -> userOf(each).equals(user)).count();
-      if (all.size() >= MAX_KEYS || ofUser >= MAX_KEYS_PER_USER) {
+      if (!hasRoom(context.rows(), user)) {
         return EntryContext.reject(
             ErrorCode.INVALID_ARGUMENT,
             "a user has at most " + MAX_KEYS_PER_USER + " access keys, and a cluster " + MAX_KEYS);

@@ -1,6 +1,7 @@
 package dev.trivet.state.backup.content;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.backup.AddExtent;
 import dev.trivet.proto.backup.BackupHead;
 import dev.trivet.proto.backup.RestoreChunk;
@@ -13,6 +14,7 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.snapshot.SnapshotEnd;
 import dev.trivet.proto.snapshot.SnapshotRow;
 import dev.trivet.proto.snapshot.SnapshotRows;
+import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.backup.BackupScope;
 import dev.trivet.state.backup.CounterBump;
 import dev.trivet.state.backup.RestoreJobs;
@@ -173,7 +175,8 @@ public final class RestoreSteps {
         switch (section.getKind()) {
           case CLUSTER -> this::clusterRow;
           case VOLUME -> new RestoredVolume(context, ids, section.getVolumeId(), name)::apply;
-          case BUCKET -> new RestoredBucket(context, ids, name, section.getName())::apply;
+          case BUCKET ->
+              bucketRows(new RestoredBucket(context, ids, name, section.getName()), name);
           case KIND_UNSPECIFIED, UNRECOGNIZED ->
               throw ErrorCode.INVALID_ARGUMENT.exception(
                   "the backup has a section of an unknown kind: use a newer version");
@@ -186,6 +189,19 @@ public final class RestoreSteps {
     }
     return save(
         job.toBuilder().setNextSequence(chunk.getSequence() + 1).setIsPublished(isPublished));
+  }
+
+  /** A bucket's access keys follow its own row. */
+  private BiPredicate<String, SnapshotRow> bucketRows(RestoredBucket bucket, String name) {
+    boolean takesKeys = FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_8;
+    return (table, row) -> {
+      if (!takesKeys || !table.equals(Table.ACCESS_KEY.familyName())) {
+        return bucket.apply(table, row);
+      }
+      AccessKeyTable.restore(
+          context, RestoredIds.parse(AccessKeyRecord.parser(), row.getValue()), name);
+      return false;
+    };
   }
 
   /** Returns false: such a row publishes nothing. */
