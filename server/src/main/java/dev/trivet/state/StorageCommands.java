@@ -73,6 +73,9 @@ final class StorageCommands {
         withVolume(command.getUpdateVolume().getName(), access::requireWrite);
         access.requireValidOwner(command.getUpdateVolume().getOwner());
         UpdateVolume update = command.getUpdateVolume();
+        if (update.hasRename()) {
+          access.requireNewVolume();
+        }
         if (update.hasQuotaBytes()) {
           withVolume(
               update.getName(), volume -> access.requireQuota(volume, update.getQuotaBytes()));

@@ -73,9 +73,16 @@ public final class FeatureLevel {
    * because no node proposes anything below that level.
    */
   public static int requiredBy(Command command) {
+    if (extendsCopies(command)) {
+      return VERSION_0_8;
+    }
     return extendsAccess(command) || extendsVolumes(command) || extendsRecords(command)
         ? VERSION_0_7
         : 0;
+  }
+
+  private static boolean extendsCopies(Command command) {
+    return command.getUpdateVolume().hasRename();
   }
 
   private static boolean extendsAccess(Command command) {

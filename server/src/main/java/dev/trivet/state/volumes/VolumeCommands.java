@@ -14,6 +14,7 @@ import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.InodeRecord;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.RenameVolume;
 import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.StackOptions;
 import dev.trivet.proto.log.UpdateVolume;
@@ -197,7 +198,7 @@ public final class VolumeCommands {
 
   /**
    * Changes quota, owner, claim, durability, sharing or snapshot schedule, also while the volume is
-   * mounted. The outcome is the volume.
+   * mounted, or else its name. The outcome is the volume.
    */
   public static Outcome updateVolume(EntryContext context, UpdateVolume command) {
     VolumeRecord volume = VolumeQueries.volume(context.rows(), command.getName());
@@ -272,10 +273,45 @@ public final class VolumeCommands {
     if (command.hasOwner()) {
       changed.setOwner(command.getOwner());
     }
+    if (command.hasRename()) {
+      Outcome rejected = rename(context, volume, command.getRename());
+      if (rejected != null) {
+        return rejected;
+      }
+      changed.setName(command.getRename().getNewName());
+    }
     Outcome updated = write(context, changed.build());
     return command.hasSnapshotSchedule()
         ? SnapshotSchedules.set(context, volume.getId(), command.getSnapshotSchedule())
         : updated;
+  }
+
+  /** Moves the row of the name, and returns null, unless that is rejected. */
+  private static @Nullable Outcome rename(
+      EntryContext context, VolumeRecord volume, RenameVolume rename) {
+    if (rename.getId() != volume.getId()) {
+      return nameIsTaken(volume.getName());
+    }
+    if (volume.getSessionId() != 0) {
+      return EntryContext.reject(
+          ErrorCode.VOLUME_IN_USE, "volume " + volume.getName() + " is mounted");
+    }
+    Outcome unusable = rejectName(context, rename.getNewName());
+    if (unusable == null) {
+      context.rows().delete(Table.VOLUME_NAME, VolumeRows.name(volume.getName()));
+      context
+          .rows()
+          .put(
+              Table.VOLUME_NAME,
+              VolumeRows.name(rename.getNewName()),
+              VolumeRows.number(volume.getId()));
+    }
+    return unusable;
+  }
+
+  private static Outcome nameIsTaken(String name) {
+    return EntryContext.reject(
+        ErrorCode.VOLUME_NOT_FOUND, "another volume has taken the name " + name);
   }
 
   /** Changes the owner of a volume, which may be in the trash. */
@@ -305,8 +341,7 @@ public final class VolumeCommands {
       return notFound(command.getName());
     }
     if (command.getId() != 0 && command.getId() != volume.getId()) {
-      return EntryContext.reject(
-          ErrorCode.VOLUME_NOT_FOUND, "another volume has taken the name " + command.getName());
+      return nameIsTaken(command.getName());
     }
     boolean isTrashed = !command.getPurge() && Trash.isEnabled(context);
     Outcome rejected = isTrashed ? Trash.rejectIfFull(context, volume) : null;
