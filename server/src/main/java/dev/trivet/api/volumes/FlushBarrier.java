@@ -20,9 +20,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
- * Waits briefly until healthy mounts have committed what they have buffered. The snapshot or backup
- * that follows is consistent without that, so a slow mount does not fail it. Blocking and
- * thread-safe.
+ * Waits briefly until healthy mounts have committed what they have buffered. The snapshot, backup,
+ * clone or export that follows is consistent without that, so a slow mount does not fail it.
+ * Blocking and thread-safe.
  */
 public final class FlushBarrier {
   private static final Duration POLL = Duration.ofMillis(20);

@@ -56,6 +56,7 @@ import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.auth.StorageAccess;
+import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.ReadView;
@@ -140,7 +141,33 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
     if (request.hasDriverMountOptions()) {
       create.setDriverMountOptions(request.getDriverMountOptions());
     }
+    if (isNewClone(request) && !flush(request.getFrom(), observer)) {
+      return;
+    }
     propose(observer, Command.newBuilder().setCreateVolume(create), VolumeDescriptions::response);
+  }
+
+  private boolean isNewClone(CreateVolumeRequest request) {
+    try (ReadView view = store.view()) {
+      return !request.getFrom().isEmpty() && VolumeQueries.volume(view, request.getName()) == null;
+    }
+  }
+
+  /**
+   * Flushes the mounts of a source that is no existing snapshot. Returns false if the call has
+   * failed.
+   */
+  private boolean flush(String source, StreamObserver<?> observer) {
+    SnapshotName name = SnapshotName.parse(source);
+    try {
+      if (name.existing() == null) {
+        new FlushBarrier(log, store).await(name.volume()::equals);
+      }
+      return true;
+    } catch (RuntimeException e) {
+      observer.onError(Statuses.of(e));
+      return false;
+    }
   }
 
   @Override
@@ -249,6 +276,9 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
           Statuses.of(
               ErrorCode.NOT_PERMITTED.exception(
                   "this mount is too old for the cluster: update it, or its volume driver, to version 0.6.0 or later")));
+      return;
+    }
+    if (request.getFlushes() && !flush(request.getVolume(), observer)) {
       return;
     }
     space.refresh();
