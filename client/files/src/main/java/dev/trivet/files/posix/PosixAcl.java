@@ -29,7 +29,9 @@ public final class PosixAcl {
   private static final int HEADER_BYTES = 4;
   private static final int ENTRY_BYTES = 8;
   private static final int USER_OBJ = 0x01;
+  private static final int USER = 0x02;
   private static final int GROUP_OBJ = 0x04;
+  private static final int GROUP = 0x08;
   private static final int MASK = 0x10;
   private static final int OTHER = 0x20;
 
@@ -68,6 +70,23 @@ public final class PosixAcl {
       permissions |= (bytes.byteAt(offsets[i]) & 7) << (3 * i);
     }
     return permissions;
+  }
+
+  /**
+   * The permission bits for a file that loses this ACL, with which no user gains a right. A named
+   * user may be in the file's group, and a named user or group may have fewer rights than others.
+   */
+  public int permissionsWithout() {
+    int mask = (permissions() >> 3) & 7;
+    int group = mask;
+    int others = permissions() & 7;
+    for (int at = HEADER_BYTES; at < bytes.size(); at += ENTRY_BYTES) {
+      int tag = bytes.byteAt(at);
+      int granted = bytes.byteAt(at + Short.BYTES) & mask;
+      group &= tag == GROUP_OBJ || tag == USER ? granted : 7;
+      others &= tag == GROUP || tag == USER ? granted : 7;
+    }
+    return (permissions() & 0700) | (group << 3) | others;
   }
 
   /** This ACL after a chmod. */

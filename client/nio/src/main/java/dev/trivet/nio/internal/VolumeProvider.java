@@ -82,6 +82,17 @@ public final class VolumeProvider extends FileSystemProvider {
     return VolumePath.ofLinkTarget(of(files.getPath("/")), target);
   }
 
+  /** An extended attribute of any namespace; null if the file has none of this name. */
+  public static @Nullable ByteString xattr(Path path, ByteString name) throws IOException {
+    return of(path).inodes.xattrs(path.toString(), false).get(name);
+  }
+
+  /** Removes the attribute if the value is null. After an ACL, the caller sets the mode. */
+  public static void setXattr(Path path, ByteString name, @Nullable ByteString value)
+      throws IOException {
+    of(path).inodes.setXattr(path.toString(), false, name, value);
+  }
+
   @Override
   public String getScheme() {
     return VolumeUri.SCHEME;

@@ -135,7 +135,7 @@ public final class Inodes {
         (session, files) -> files.xattrs(Location.of(files, path, follows).existing().getInode()));
   }
 
-  /** Sets an attribute of the user namespace, or removes it if the value is null. */
+  /** Sets an extended attribute, or removes it if the value is null. */
   public void setXattr(String path, boolean follows, ByteString name, @Nullable ByteString value)
       throws IOException {
     volume.change(
