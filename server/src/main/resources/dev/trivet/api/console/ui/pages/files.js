@@ -211,7 +211,8 @@ async function versionsOf(volume, path) {
       }
     });
     if (attributes && isRegular(attributes)) {
-      const key = [attributes.changeTimeNanos, attributes.modifyTimeNanos, attributes.sizeBytes];
+      const { inode, changeTimeNanos, modifyTimeNanos, sizeBytes } = attributes;
+      const key = [inode, changeTimeNanos, modifyTimeNanos, sizeBytes];
       versions.set(key.join(), versions.get(key.join()) ?? { source, snapshot, attributes });
     }
   }
