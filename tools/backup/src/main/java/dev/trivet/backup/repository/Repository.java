@@ -184,6 +184,40 @@ public final class Repository {
     return RepositoryLock.shared(storage, options.lockWait(), options.progress());
   }
 
+  /**
+   * As {@link #lockShared}, for a command that only reads. Null if the storage cannot be written,
+   * or a prune does not end in time: {@link #requirePresent} then tells a prune from damage.
+   */
+  public @Nullable RepositoryLock lockForReading() {
+    try {
+      return RepositoryLock.forReading(storage, options.lockWait(), options.progress());
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.REPOSITORY_UNUSABLE && e.code() != ErrorCode.REPOSITORY_LOCKED) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  /**
+   * Called after a file of a backup was found missing, before that counts as damage. A prune
+   * deletes a backup's summary before its files.
+   *
+   * @throws TrivetException BACKUP_NOT_FOUND after a prune, REPOSITORY_UNUSABLE if the storage is
+   *     gone
+   */
+  public void requirePresent(BackupSummary backup) {
+    String name = BACKUPS + "/" + backup.getId();
+    if (exists(name) || (exists(Mirror.of(name)) && isUnpruned(backup))) {
+      return;
+    }
+    throw existsIn(storage)
+        ? ErrorCode.BACKUP_NOT_FOUND.exception(
+            "backup " + backup.getId() + " was pruned while it was read")
+        : ErrorCode.REPOSITORY_UNUSABLE.exception(
+            "the repository at " + storage.location() + " vanished while it was read");
+  }
+
   RepositoryLock lockExclusive() {
     return RepositoryLock.exclusive(storage, options.lockWait(), options.progress());
   }
@@ -282,6 +316,7 @@ public final class Repository {
     StoredFile file = StoredFile.of(backup.getIndex());
     byte[] payload = mirror.read(file.name(), frame -> payloadOf(file, frame), _ -> true);
     if (payload == null) {
+      requirePresent(backup);
       throw Envelope.damaged(file.name(), "is missing");
     }
     try {

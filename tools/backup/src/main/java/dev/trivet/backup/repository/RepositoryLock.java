@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease on a repository: shared by backups, exclusive for a prune. Without it, a prune would
- * delete the files of a backup that has no summary yet.
+ * A lease on a repository: shared by backups and readers, exclusive for a prune. Without it, a
+ * prune would delete the files of a backup that has no summary yet, or that is being restored.
  *
  * <p>A command writes its lock file and then lists the others, so of two that conflict at least one
  * sees the other. A backup then keeps its file and waits, while a prune withdraws its own. Files
@@ -35,7 +35,14 @@ public final class RepositoryLock implements AutoCloseable {
   private static final String EXCLUSIVE = DIRECTORY + "/exclusive-";
   private static final Pattern NAME = Pattern.compile("locks/(shared|exclusive)-[0-9a-f]{16}");
 
+  private enum Kind {
+    BACKUP,
+    READER,
+    PRUNE
+  }
+
   private final Storage storage;
+  private final Kind kind;
   private final String name;
   private final byte[] owner = LockOwner.ofThisProcess().getBytes(UTF_8);
 
@@ -46,23 +53,30 @@ public final class RepositoryLock implements AutoCloseable {
   private volatile boolean isLost;
   private @Nullable ScheduledExecutorService renewals;
 
-  private RepositoryLock(Storage storage, String prefix) {
+  private RepositoryLock(Storage storage, Kind kind) {
     this.storage = storage;
-    this.name = prefix + HexFormat.of().toHexDigits(new SecureRandom().nextLong());
+    this.kind = kind;
+    this.name =
+        (kind == Kind.PRUNE ? EXCLUSIVE : SHARED)
+            + HexFormat.of().toHexDigits(new SecureRandom().nextLong());
   }
 
   static RepositoryLock shared(Storage storage, Duration wait, Progress progress) {
-    return acquire(storage, SHARED, wait, progress);
+    return acquire(storage, Kind.BACKUP, wait, progress);
+  }
+
+  static RepositoryLock forReading(Storage storage, Duration wait, Progress progress) {
+    return acquire(storage, Kind.READER, wait, progress);
   }
 
   static RepositoryLock exclusive(Storage storage, Duration wait, Progress progress) {
-    return acquire(storage, EXCLUSIVE, wait, progress);
+    return acquire(storage, Kind.PRUNE, wait, progress);
   }
 
   private static RepositoryLock acquire(
-      Storage storage, String prefix, Duration wait, Progress progress) {
+      Storage storage, Kind kind, Duration wait, Progress progress) {
     long began = System.nanoTime();
-    RepositoryLock lock = new RepositoryLock(storage, prefix);
+    RepositoryLock lock = new RepositoryLock(storage, kind);
     for (int attempt = 0; ; attempt++) {
       String other = lock.tryAcquire();
       if (other == null) {
@@ -70,10 +84,11 @@ public final class RepositoryLock implements AutoCloseable {
         return lock;
       }
       boolean isOver = Duration.ofNanos(System.nanoTime() - began).compareTo(wait) >= 0;
-      if (isOver || prefix.equals(EXCLUSIVE)) {
+      if (isOver || kind == Kind.PRUNE) {
         storage.delete(lock.name);
       }
-      String holder = (other.startsWith(SHARED) ? "a backup" : "a prune") + " (" + other + ")";
+      String holder =
+          (other.startsWith(SHARED) ? "a backup or restore" : "a prune") + " (" + other + ")";
       if (isOver) {
         throw ErrorCode.REPOSITORY_LOCKED.exception("the repository is locked by " + holder);
       }
@@ -111,7 +126,7 @@ public final class RepositoryLock implements AutoCloseable {
       if (!NAME.matcher(otherName).matches()) {
         continue;
       }
-      byte[] holder = storage.get(otherName);
+      byte[] holder = ownerOf(otherName);
       if (holder == null) {
         continue; // It was released, and a prune that tries again will see this lock.
       }
@@ -126,15 +141,24 @@ public final class RepositoryLock implements AutoCloseable {
     return null;
   }
 
+  /** Null if the lock is gone. That of another user, such as root's restore, names no owner. */
+  private byte @Nullable [] ownerOf(String other) {
+    try {
+      return storage.get(other);
+    } catch (TrivetException _) {
+      return new byte[0];
+    }
+  }
+
   /**
-   * A prune must work on a full disk, where an empty file usually still fits. That locks as well,
-   * but names no owner, so it stays until it expires if its process is killed.
+   * A prune and a reader must work on a full disk, where an empty file usually still fits. That
+   * locks as well, but names no owner, so it stays until it expires if its process is killed.
    */
   private void write() {
     try {
       storage.put(name, owner);
     } catch (TrivetException e) {
-      if (!name.startsWith(EXCLUSIVE)) {
+      if (kind == Kind.BACKUP) {
         throw e;
       }
       storage.put(name, new byte[0]);

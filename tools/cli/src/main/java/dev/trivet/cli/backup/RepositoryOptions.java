@@ -81,7 +81,7 @@ public final class RepositoryOptions {
       paramLabel = "DURATION",
       defaultValue = "1h",
       description =
-          "How long a backup waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
+          "How long a backup or restore waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
   private String lockWait = "";
 
   @Spec(Spec.Target.MIXEE)

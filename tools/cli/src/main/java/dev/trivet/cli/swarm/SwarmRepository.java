@@ -62,7 +62,10 @@ final class SwarmRepository {
       Opened opened = opener.apply(progress);
       try (Storage storage = opened.storage()) {
         session.progress().say("read the repository " + storage.location());
-        return work.apply(new ServiceBackups(Repository.open(storage, opened.options()), cluster));
+        Repository repository = Repository.open(storage, opened.options());
+        try (var _ = repository.lockForReading()) {
+          return work.apply(new ServiceBackups(repository, cluster));
+        }
       }
     }
   }
