@@ -4,9 +4,9 @@ import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer.Target;
-import dev.trivet.backup.format.BackupOrder;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
+import dev.trivet.cli.backup.BackupChoice.Fit;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.ByteSize;
@@ -22,23 +22,23 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the backup that a command's arguments mean. Without an ID, that is one of the command's own
- * cluster. Another cluster's is taken only if no other fits, and with a note.
+ * Finds the backup that a command's arguments mean. It reads the repository for {@link
+ * BackupChoice}, and warns of what earlier backups have that the chosen one lacks.
  */
 final class BackupFinder {
   private static final String LATEST = "latest";
   private static final int LISTED_MATCHES = 3;
 
-  /** How many earlier backups are searched for the content of an empty volume or bucket. */
-  private static final int SEARCHED_FOR_CONTENT = 50;
+  /** How many earlier backups are searched for the sake of a warning. */
+  private static final int SEARCHED_FOR_WARNINGS = 50;
 
   private final Repository repository;
   private final String cluster;
@@ -62,7 +62,9 @@ final class BackupFinder {
   static BackupFinder ofOptionalCluster(
       Repository repository, Connection connection, String argument) {
     BackupFinder finder = new BackupFinder(repository);
-    if (isNamed(argument) || !connection.hasEndpoints() || finder.clusters().size() < 2) {
+    if (isNamed(argument)
+        || !connection.hasEndpoints()
+        || BackupChoice.clustersOf(finder.listing.get()).size() < 2) {
       return finder;
     }
     try (TrivetClient client = connection.connect()) {
@@ -79,13 +81,7 @@ final class BackupFinder {
   String idOf(String argument) {
     String text = argument.strip();
     if (text.equalsIgnoreCase(LATEST)) {
-      BackupSummary newest = checked(newestFirst().findFirst().orElse(null));
-      if (newest != null && clusters().size() > 1) {
-        note(
-            "the latest backup is %s, of cluster %s"
-                .formatted(newest.getId(), newest.getClusterId()));
-      }
-      return newest == null ? text : newest.getId();
+      return noted(BackupChoice.latest(listing.get(), System.currentTimeMillis())).getId();
     }
     List<String> matches =
         repository.backupIds().stream()
@@ -108,42 +104,12 @@ final class BackupFinder {
 
   /** The backup to restore from: the named one, or else the newest that suits the target. */
   BackupSummary toRestore(String argument, Target target) {
-    return withNamesakes(argument, target, holding(argument, target));
-  }
-
-  private BackupSummary withNamesakes(String argument, Target target, BackupSummary chosen) {
-    if (target.kind() == Section.Kind.VOLUME) {
-      warnOfNamesakes(argument, chosen, List.of(target.sourceName()));
-    }
-    return chosen;
-  }
-
-  private BackupSummary holding(String argument, Target target) {
     if (target.equals(Target.EVERYTHING)) {
-      return isNamed(argument) ? named(argument) : newestOfAnother();
+      return isNamed(argument)
+          ? named(argument)
+          : noted(BackupChoice.newestOfAnother(listing.get(), cluster, System.currentTimeMillis()));
     }
-    String wanted =
-        Sections.describe(
-            Section.newBuilder().setKind(target.kind()).setName(target.sourceName()).build());
-    BackupSummary named = isNamed(argument) ? named(argument) : null;
-    if (named != null && holds(named, target)) {
-      return named;
-    }
-    BackupSummary last = substitute(named, backup -> holds(backup, target));
-    if (last == null) {
-      throw new CommandFailure(
-          missing(target, "the repository has no " + wanted + " in any backup"),
-          "check the name; 'trivet backup ls ID' lists the volumes and buckets of a backup");
-    }
-    if (named != null) {
-      throw new CommandFailure(
-          missing(target, "backup " + named.getId() + " has no " + wanted),
-          "restore it from " + describe(last, named) + ", the last one that has it");
-    }
-    if (!isLastOfItsCluster(last)) {
-      note("later backups do not have " + wanted + "; using " + last.getId());
-    }
-    return last;
+    return holding(argument, target, _ -> Fit.ALL);
   }
 
   /** The same for a bucket or the keys that go to a directory, so any cluster's backup suits. */
@@ -153,85 +119,83 @@ final class BackupFinder {
         : toRestore(argument, target);
   }
 
-  /**
-   * The named backup, or else the newest that has all paths. Directories that have no files count
-   * as missing if an earlier backup has files there.
-   */
+  /** The named backup, or else the newest that has all paths. */
   BackupSummary withPaths(String argument, Target volume, PathRestore paths) {
-    return withNamesakes(argument, volume, holdingPaths(argument, volume, paths));
-  }
-
-  private BackupSummary holdingPaths(String argument, Target volume, PathRestore paths) {
-    BackupSummary first = holding(argument, volume);
-    TrivetException problem = paths.problemWith(first);
-    if (problem == null && paths.hasFilesIn(first)) {
-      return first;
-    }
-    Predicate<BackupSummary> hasPaths = backup -> paths.problemWith(backup) == null;
-    BackupSummary last =
-        problem == null ? first : checked(newestOf(first.getClusterId(), hasPaths).orElse(null));
-    if (last != null && (problem == null || !paths.hasFilesIn(last))) {
-      last =
-          earlierThan(last)
-              .filter(unlessDamaged(hasPaths.and(paths::hasFilesIn)))
-              .findFirst()
-              .orElse(last);
-    }
-    if (problem == null) {
-      if (first.equals(last)) {
-        return first;
-      }
-      problem =
-          ErrorCode.NO_ENTRY.exception(
-              "backup " + first.getId() + " has only empty directories there");
-    }
-    if (last == null) {
-      last =
-          newestFirst()
-              .filter(backup -> !backup.getClusterId().equals(first.getClusterId()))
-              .filter(unlessDamaged(hasPaths))
-              .findFirst()
-              .orElse(null);
-    }
-    if (last == null) {
-      throw new CommandFailure(
-          problem,
-          "no backup has all the paths intact; give each from the volume's root, without its mount"
-              + " point, or restore them one by one");
-    }
-    if (isNamed(argument) || !last.getClusterId().equals(first.getClusterId())) {
-      throw new CommandFailure(
-          problem, "restore it from " + describe(last, first) + ", the last one that has it");
-    }
-    note(problem.getMessage() + "; using " + last.getId());
-    return last;
+    return holding(
+        argument,
+        volume,
+        backup -> {
+          TrivetException problem = paths.problemWith(backup);
+          if (problem != null) {
+            return new Fit.LacksPath(problem);
+          }
+          return paths.hasFilesIn(backup) ? Fit.ALL : new Fit.EmptyDirectories();
+        });
   }
 
   /**
    * The named backup, or else the newest that has something.
    *
-   * @param what completes "no backup has ..."
+   * @param what completes "backup ID has no ..."
    */
   BackupSummary with(String argument, String what, Predicate<BackupSummary> has) {
+    return choose(
+        argument,
+        what,
+        ErrorCode.BACKUP_NOT_FOUND,
+        backup -> has.test(backup) ? Fit.ALL : Fit.NOTHING);
+  }
+
+  private BackupSummary holding(
+      String argument, Target target, Function<BackupSummary, Fit> content) {
+    boolean isVolume = target.kind() == Section.Kind.VOLUME;
+    BackupSummary chosen =
+        choose(
+            argument,
+            Sections.describe(
+                Section.newBuilder().setKind(target.kind()).setName(target.sourceName()).build()),
+            isVolume ? ErrorCode.VOLUME_NOT_FOUND : ErrorCode.BUCKET_NOT_FOUND,
+            backup ->
+                sectionsOf(backup).anyMatch(target::includes)
+                    ? content.apply(backup)
+                    : Fit.NOTHING);
+    if (isVolume) {
+      warnOfNamesakes(argument, chosen, List.of(target.sourceName()));
+    }
+    return chosen;
+  }
+
+  private BackupSummary choose(
+      String argument, String what, ErrorCode missing, Function<BackupSummary, Fit> fit) {
     BackupSummary named = isNamed(argument) ? named(argument) : null;
-    if (named != null && has.test(named)) {
+    // This spares reading the other summaries.
+    if (named != null && fit.apply(named) instanceof Fit.All) {
       return named;
     }
-    BackupSummary last = substitute(named, has);
-    if (last == null) {
-      throw new CommandFailure(
-          ErrorCode.BACKUP_NOT_FOUND.exception("no backup has " + what),
-          "'trivet backup ls ID' and 'trivet backup definitions ID' show what a backup has");
-    }
-    if (named != null) {
-      throw new CommandFailure(
-          ErrorCode.BACKUP_NOT_FOUND.exception("backup " + named.getId() + " lacks " + what),
-          "use " + describe(last, named) + ", the last suitable one");
-    }
-    if (!isLastOfItsCluster(last)) {
-      note("later backups lack " + what + "; using " + last.getId());
-    }
-    return last;
+    Function<BackupSummary, Fit> despiteDamage =
+        backup -> {
+          try {
+            return fit.apply(backup);
+          } catch (TrivetException e) {
+            return switch (e.code()) {
+              case REPOSITORY_DAMAGED -> new Fit.Damaged(e);
+              case BACKUP_NOT_FOUND -> Fit.NOTHING;
+              default -> throw e;
+            };
+          }
+        };
+    return noted(
+        BackupChoice.choose(
+            listing.get(),
+            cluster,
+            System.currentTimeMillis(),
+            named,
+            new BackupChoice.Wish(what, missing, despiteDamage)));
+  }
+
+  private BackupSummary noted(BackupChoice.Choice choice) {
+    choice.notes().forEach(this::note);
+    return choice.backup();
   }
 
   /** The ID of the same cluster's last earlier backup that lacks nothing; null if there is none. */
@@ -262,23 +226,22 @@ final class BackupFinder {
     if (empty.isEmpty()) {
       return;
     }
-    Predicate<BackupSummary> explainsTheRest =
-        earlier -> {
-          for (Section each : sectionsOf(earlier).toList()) {
-            if (each.getSizeBytes() > 0 && empty.remove(Sections.describe(each))) {
-              note(
-                  "warning: %s has no data in backup %s; backup %s has %s"
-                      .formatted(
-                          Sections.describe(each),
-                          backup.getId(),
-                          earlier.getId(),
-                          ByteSize.format(each.getSizeBytes())));
-            }
-          }
-          return empty.isEmpty();
-        };
-    var _ =
-        earlierThan(backup).limit(SEARCHED_FOR_CONTENT).anyMatch(unlessDamaged(explainsTheRest));
+    for (BackupSummary earlier : searchedBefore(backup)) {
+      for (Section each : readableSectionsOf(earlier)) {
+        if (each.getSizeBytes() > 0 && empty.remove(Sections.describe(each))) {
+          note(
+              "warning: %s has no data in backup %s; backup %s has %s"
+                  .formatted(
+                      Sections.describe(each),
+                      backup.getId(),
+                      earlier.getId(),
+                      ByteSize.format(each.getSizeBytes())));
+        }
+      }
+      if (empty.isEmpty()) {
+        return;
+      }
+    }
   }
 
   /**
@@ -286,41 +249,37 @@ final class BackupFinder {
    * has chosen the backup.
    */
   void warnOfNamesakes(String argument, BackupSummary backup, Collection<String> names) {
+    if (isNamed(argument)) {
+      return;
+    }
     Map<String, Set<Long>> known = new HashMap<>();
-    volumesOf(backup)
-        .filter(volume -> names.contains(volume.getName()))
+    sectionsOf(backup)
+        .filter(each -> each.getKind() == Section.Kind.VOLUME && names.contains(each.getName()))
         .forEach(
             volume -> known.put(volume.getName(), new HashSet<>(Set.of(volume.getVolumeId()))));
-    Predicate<BackupSummary> visit =
-        earlier -> {
-          for (Section volume : volumesOf(earlier).toList()) {
-            Set<Long> ids = known.get(volume.getName());
-            if (ids != null && ids.add(volume.getVolumeId())) {
-              note(
-                  "warning: the name %s has belonged to several volumes; using the one in backup %s, while backup %s is the last of another, with %s"
-                      .formatted(
-                          volume.getName(),
-                          backup.getId(),
-                          earlier.getId(),
-                          ByteSize.format(volume.getSizeBytes())));
-            }
-          }
-          return false;
-        };
-    if (!isNamed(argument)) {
-      var _ = earlierThan(backup).anyMatch(unlessDamaged(visit));
+    for (BackupSummary earlier : searchedBefore(backup)) {
+      for (Section each : readableSectionsOf(earlier)) {
+        Set<Long> ids = each.getKind() == Section.Kind.VOLUME ? known.get(each.getName()) : null;
+        if (ids != null && ids.add(each.getVolumeId())) {
+          note(
+              "warning: the name %s has belonged to several volumes; using the one in backup %s, while backup %s is the last of another, with %s"
+                  .formatted(
+                      each.getName(),
+                      backup.getId(),
+                      earlier.getId(),
+                      ByteSize.format(each.getSizeBytes())));
+        }
+      }
     }
   }
 
-  private Stream<Section> volumesOf(BackupSummary backup) {
-    return sectionsOf(backup).filter(each -> each.getKind() == Section.Kind.VOLUME);
+  private List<BackupSummary> searchedBefore(BackupSummary backup) {
+    return earlierThan(backup).limit(SEARCHED_FOR_WARNINGS).toList();
   }
 
   /** The same cluster's backups before this one, newest first. */
   Stream<BackupSummary> earlierThan(BackupSummary backup) {
-    return newestFirst()
-        .filter(each -> each.getClusterId().equals(backup.getClusterId()))
-        .filter(each -> BackupOrder.OLDEST_FIRST.compare(each, backup) < 0);
+    return BackupChoice.earlierThan(listing.get(), backup);
   }
 
   private static boolean isNamed(String argument) {
@@ -331,116 +290,16 @@ final class BackupFinder {
     return repository.summary(idOf(argument));
   }
 
-  /** A schedule may have backed up the new, empty cluster already. */
-  private BackupSummary newestOfAnother() {
-    BackupSummary newest = checked(newestOfOnlyOther(_ -> true).orElse(null));
-    if (newest == null) {
-      throw ErrorCode.RESTORE_REFUSED.exception(
-          "all backups are of this cluster: restore everything into a new one, or give --volume or --bucket");
-    }
-    return newest;
-  }
-
-  /** What to suggest in place of a named backup, or to use if none is named; null if none fits. */
-  private @Nullable BackupSummary substitute(
-      @Nullable BackupSummary named, Predicate<BackupSummary> isSuitable) {
-    if (named != null) {
-      return newestOf(named.getClusterId(), unlessDamaged(isSuitable))
-          .or(() -> newestFirst().filter(unlessDamaged(isSuitable)).findFirst())
-          .orElse(null);
-    }
-    BackupSummary found =
-        checked(newestOf(cluster, isSuitable).or(() -> newestOfOnlyOther(isSuitable)).orElse(null));
-    if (found != null
-        && !found.getClusterId().equals(cluster)
-        && (!cluster.isEmpty() || clusters().size() > 1)) {
-      note(
-          "backup %s is of %s %s"
-              .formatted(
-                  found.getId(),
-                  cluster.isEmpty() ? "cluster" : "another cluster,",
-                  found.getClusterId()));
-    }
-    return found;
-  }
-
-  /** Throws if several other clusters have a suitable backup. */
-  private Optional<BackupSummary> newestOfOnlyOther(Predicate<BackupSummary> isSuitable) {
-    List<BackupSummary> fitting =
-        clusters().stream()
-            .filter(other -> !other.equals(cluster))
-            .flatMap(other -> newestOf(other, isSuitable).stream())
-            .toList();
-    if (fitting.size() > 1) {
-      throw new CommandFailure(
-          ErrorCode.INVALID_ARGUMENT.exception(
-              fitting.stream()
-                  .map(each -> each.getId() + " of cluster " + each.getClusterId())
-                  .collect(
-                      Collectors.joining(
-                          ", ",
-                          "backups of several clusters fit; the last of each, newest first: ",
-                          ""))),
-          "name the backup by its ID; 'trivet backup ls' lists them");
-    }
-    return fitting.stream().findFirst();
-  }
-
-  /** Checks a choice, which is null if none fits. Never passes over a damaged backup silently. */
-  private @Nullable BackupSummary checked(@Nullable BackupSummary chosen) {
-    long now = System.currentTimeMillis();
-    for (String damaged : listing.get().getDamagedIdsList()) {
-      if (chosen == null || BackupOrder.mayFollow(damaged, chosen, now)) {
-        throw ErrorCode.REPOSITORY_DAMAGED.exception(
-            "backup " + damaged + " may be the newest and is damaged: name the backup by its ID");
+  /** Damage or a prune in a backup that is read only for a warning must not fail the command. */
+  private List<Section> readableSectionsOf(BackupSummary backup) {
+    try {
+      return sectionsOf(backup).toList();
+    } catch (TrivetException e) {
+      if (e.code() != ErrorCode.REPOSITORY_DAMAGED && e.code() != ErrorCode.BACKUP_NOT_FOUND) {
+        throw e;
       }
-      note("backup " + damaged + " is damaged, and was not considered");
+      return List.of();
     }
-    if (listing.get().getBackupsCount() == 0) {
-      throw ErrorCode.BACKUP_NOT_FOUND.exception("the repository has no backup");
-    }
-    return chosen;
-  }
-
-  private Stream<BackupSummary> newestFirst() {
-    return listing.get().getBackupsList().reversed().stream();
-  }
-
-  private Optional<BackupSummary> newestOf(String source, Predicate<BackupSummary> isSuitable) {
-    return newestFirst()
-        .filter(each -> each.getClusterId().equals(source))
-        .filter(isSuitable)
-        .findFirst();
-  }
-
-  private List<String> clusters() {
-    return newestFirst().map(BackupSummary::getClusterId).distinct().toList();
-  }
-
-  private boolean isLastOfItsCluster(BackupSummary backup) {
-    return newestOf(backup.getClusterId(), _ -> true).filter(backup::equals).isPresent();
-  }
-
-  /** Damage in a backup that is only a suggestion must not fail the command. */
-  private static Predicate<BackupSummary> unlessDamaged(Predicate<BackupSummary> test) {
-    return backup -> {
-      try {
-        return test.test(backup);
-      } catch (TrivetException e) {
-        if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
-          throw e;
-        }
-        return false;
-      }
-    };
-  }
-
-  private static String describe(BackupSummary suggested, BackupSummary instead) {
-    return "backup "
-        + suggested.getId()
-        + (suggested.getClusterId().equals(instead.getClusterId())
-            ? ""
-            : " of another cluster, " + suggested.getClusterId());
   }
 
   private void note(String text) {
@@ -449,14 +308,5 @@ final class BackupFinder {
 
   private Stream<Section> sectionsOf(BackupSummary backup) {
     return repository.openIndex(backup).headers().stream().map(SectionIndex::getSection);
-  }
-
-  private boolean holds(BackupSummary backup, Target target) {
-    return sectionsOf(backup).anyMatch(target::includes);
-  }
-
-  private static TrivetException missing(Target target, String message) {
-    boolean isVolume = target.kind() == Section.Kind.VOLUME;
-    return (isVolume ? ErrorCode.VOLUME_NOT_FOUND : ErrorCode.BUCKET_NOT_FOUND).exception(message);
   }
 }
