@@ -141,7 +141,9 @@ final class LocalExportTest {
     String command =
         "backup restore --bucket photos --path 2026/deep/ --path /2026x --to " + target + repo;
 
-    assertThat(offline(command + " --overwrite").err()).contains("symbolic link in the target");
+    assertThat(offline(command).err()).contains("symbolic link in the target");
+    assertThat(offline(command + " --skip-existing").err())
+        .contains("failed /2026/deep/dog", "symbolic link in the target");
     Files.delete(linkedDirectory);
     assertThat(offline(command).err()).contains("exists in the target", "--overwrite");
     assertThat(TestCluster.files(target)).containsExactly(link);

@@ -153,17 +153,27 @@ final class PathRestoreIT {
 
     assertThat(succeeded(restored)).startsWith("restored 5 files");
     assertThat(restored.err()).contains("FIFOs", "/conf/pipe", "extended attributes");
+    // Another user cannot give the files their group, and opens them to no other.
+    boolean hasGroup = Files.getAttribute(target.resolve("conf"), "unix:gid").equals(0);
     assertThat(Files.readString(target.resolve("conf/up/large")).equals(LARGE)).isTrue();
     assertThat(Files.readSymbolicLink(target.resolve("conf/up"))).hasToString("../data");
     assertThat(Path.of(URI.create(target.toUri() + "conf/%C3%BCber"))).isEmptyFile();
     assertThat(Files.isSameFile(target.resolve("conf/secret"), target.resolve("conf/twin")))
         .isTrue();
-    for (var each : Map.of("conf", "rwxr-x---", "conf/secret", "rw-r-----").entrySet()) {
+    for (var each :
+        Map.of(
+                "conf",
+                hasGroup ? "rwxr-x---" : "rwx------",
+                "conf/secret",
+                hasGroup ? "rw-r-----" : "rw-------")
+            .entrySet()) {
       Path file = target.resolve(each.getKey());
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
           .isEqualTo(each.getValue());
       assertThat(Files.getLastModifiedTime(file).toMillis()).isEqualTo(MODIFIED_MILLIS);
     }
+    var _ = succeeded(offline(command));
+    Files.writeString(target.resolve("conf/secret"), "SECRET");
     assertFails(offline(command), 1, "exists", "--overwrite");
   }
 

@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -276,12 +277,18 @@ final class ArchiveIT {
             return 0;
           }
         };
-    var _ = VolumeArchives.read(node.client(), volume, in, 0, _ -> {});
+    var _ =
+        VolumeArchives.read(
+            node.client(),
+            volume,
+            in,
+            VolumeArchives.Import.ALL,
+            (path, reason) -> Assertions.fail(path + ": " + reason));
   }
 
   private static byte[] export(String volume) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    var _ = VolumeArchives.write(node.client(), volume, out, _ -> {});
+    var _ = VolumeArchives.write(node.client(), volume, _ -> false, out, _ -> {});
     return out.toByteArray();
   }
 

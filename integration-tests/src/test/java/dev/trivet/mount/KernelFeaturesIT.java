@@ -79,10 +79,16 @@ final class KernelFeaturesIT extends KernelMounts {
     var _ = node.client().volumes().clone(volume, "cloned");
     Path archive = folder.resolve("archive.tar");
     try (OutputStream out = Files.newOutputStream(archive)) {
-      var _ = VolumeArchives.write(node.client(), volume, out, Assertions::fail);
+      var _ = VolumeArchives.write(node.client(), volume, _ -> false, out, Assertions::fail);
     }
     try (InputStream in = Files.newInputStream(archive)) {
-      var _ = VolumeArchives.read(node.client(), "imported", in, 0, Assertions::fail);
+      var _ =
+          VolumeArchives.read(
+              node.client(),
+              "imported",
+              in,
+              VolumeArchives.Import.ALL,
+              (path, reason) -> Assertions.fail(path + ": " + reason));
     }
 
     assertThat(hasBirthTime).isEqualTo(hasLinux(6, 6) ? "True" : "False");

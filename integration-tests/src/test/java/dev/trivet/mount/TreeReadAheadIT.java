@@ -151,7 +151,13 @@ final class TreeReadAheadIT extends KernelMounts {
       }
     }
     InputStream in = new ByteArrayInputStream(archive.toByteArray());
-    var _ = VolumeArchives.read(node.client(), volume, in, 0, Assertions::fail);
+    var _ =
+        VolumeArchives.read(
+            node.client(),
+            volume,
+            in,
+            VolumeArchives.Import.ALL,
+            (path, reason) -> Assertions.fail(path + ": " + reason));
     return volume;
   }
 }

@@ -172,7 +172,8 @@ final class FileCommandsIT {
     Path outside = Files.createDirectory(local.resolve("outside"));
     Files.createSymbolicLink(Files.createDirectory(local.resolve("tree")).resolve("sub"), outside);
 
-    fail("cp -r VOLUME:tree LOCAL", ErrorCode.NOT_A_DIRECTORY);
+    assertThat(fail("cp -r VOLUME:tree LOCAL", ErrorCode.CHECK_FAILED))
+        .contains("failed /tree/sub: ");
     succeed("rm -r VOLUME:link/");
 
     assertThat(outside).isEmptyDirectory();

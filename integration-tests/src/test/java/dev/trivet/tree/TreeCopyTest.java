@@ -21,6 +21,7 @@ import dev.trivet.backup.repository.RateLimit;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.DirectoryStorage;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.localio.PathCalls;
 import dev.trivet.localio.RawPaths;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.api.ReadDirectoryRequest;
@@ -289,9 +290,11 @@ final class TreeCopyTest {
   private static DirectoryWriter localWriter(String name) {
     return new DirectoryWriter(
         directory.resolve(name),
-        DirectoryWriter.Keeps.EVERYTHING,
-        RawPaths::linkTarget,
-        new DirectoryWriter.Listener() {});
+        Keeps.EVERYTHING,
+        PathCalls.LOCAL,
+        (path, reason) -> {
+          throw new AssertionError(path + ": " + reason);
+        });
   }
 
   private static TreeSource open(Place place, String name, Closer closer) throws IOException {
@@ -300,7 +303,7 @@ final class TreeCopyTest {
           case VOLUME, SNAPSHOT -> {
             FileSession session =
                 FileSession.openForReading(
-                    node.client, name + (place == Place.SNAPSHOT ? "@saved" : ""), "test");
+                    node.client, name + (place == Place.SNAPSHOT ? "@saved" : ""), "test", false);
             closer.register(session::close);
             yield new TreeWalk(SessionTree.root(session, true));
           }
@@ -381,7 +384,7 @@ final class TreeCopyTest {
     List<Object> line =
         new ArrayList<>(
             List.of(
-                Integer.toOctalString(found.getMode() & (hasOwner ? ~0 : ~06000)),
+                Integer.toOctalString(found.getMode() & (hasOwner ? ~0 : ~06077)),
                 hasOwner ? found.getUid() + ":" + found.getGid() : "",
                 found.getModifyTimeNanos(),
                 found.getDevice(),

@@ -123,18 +123,6 @@ final class AtomicDownloadIT {
     assertThat(permissionsOfAll()).containsExactly("rw-r-----");
   }
 
-  /** Who cannot keep the group gives its rights to nobody, and takes from others what they had. */
-  @Test
-  void aGroupThatTheOldFileDidNotKnowMayWhatAllMay() {
-    for (String[] pair :
-        new String[][] {
-          {"rw-r-----", "rw-------"}, {"rw-rw-r--", "rw-r--r--"}, {"rwxr-xr-x", "rwxr-xr-x"}
-        }) {
-      assertThat(AtomicDownload.asForOthers(PosixFilePermissions.fromString(pair[0])))
-          .isEqualTo(PosixFilePermissions.fromString(pair[1]));
-    }
-  }
-
   @Test
   void aLinkToNothingGetsItsFile() throws IOException {
     Path link = Files.createSymbolicLink(folder.resolve("link"), Path.of("new"));

@@ -355,7 +355,8 @@ final class VolumeCopyTest {
     @Override
     public long exportVolume(TrivetClient client, String volume, OutputStream tar)
         throws IOException {
-      return VolumeArchives.write(client, volume, tar, System.out::println).getEntries();
+      return VolumeArchives.write(client, volume, _ -> false, tar, System.out::println)
+          .getEntries();
     }
   }
 }

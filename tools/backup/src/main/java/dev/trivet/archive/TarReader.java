@@ -55,11 +55,21 @@ public final class TarReader implements TreeSource {
 
   /** The link is empty unless it is a hard link. */
   private record Member(
-      TarReader reader, Attributes attributes, String link, List<Xattr> xattrs, List<Range> data)
+      TarReader reader,
+      Attributes attributes,
+      String link,
+      List<Xattr> xattrs,
+      List<Range> data,
+      boolean isExact)
       implements TreeFile {
     @Override
     public ByteString read(long offset, int length) {
       return reader.read(offset, length);
+    }
+
+    @Override
+    public boolean hasExactTime() {
+      return isExact;
     }
   }
 
@@ -241,7 +251,7 @@ public final class TarReader implements TreeSource {
       if (link.isEmpty()) {
         throw new IOException("a hard link has no target");
       }
-      return new Member(this, attributes.build(), link, List.of(), data);
+      return new Member(this, attributes.build(), link, List.of(), data, true);
     }
     switch (type) {
       case Modes.REGULAR -> {
@@ -259,7 +269,13 @@ public final class TarReader implements TreeSource {
       }
       default -> {}
     }
-    return new Member(this, attributes.build(), "", xattrs(pax), data);
+    return new Member(
+        this,
+        attributes.build(),
+        "",
+        xattrs(pax),
+        data,
+        FileTime.from(modified, TimeUnit.NANOSECONDS).equals(header.getLastModifiedTime()));
   }
 
   /** 0 if the entry has none. */

@@ -48,6 +48,9 @@ public final class BackupFiles implements AutoCloseable {
 
   private @Nullable Salvage salvage;
 
+  /** The backup of the volume that was opened last. */
+  private volatile BackupSummary current = BackupSummary.getDefaultInstance();
+
   public BackupFiles(Repository repository) {
     this.repository = repository;
   }
@@ -79,6 +82,7 @@ public final class BackupFiles implements AutoCloseable {
   }
 
   SavedVolume volume(BackupSummary backup, String name) {
+    current = backup;
     for (SavedSection each : repository.openIndex(backup).sections()) {
       Section section = each.section();
       if (section.getKind() == Section.Kind.VOLUME && section.getName().equals(name)) {
@@ -101,7 +105,7 @@ public final class BackupFiles implements AutoCloseable {
   Salvage salvage() {
     if (salvage == null) {
       reader = repository.reader();
-      salvage = new Salvage(reader);
+      salvage = new Salvage(reader, () -> repository.requirePresent(current));
     }
     return salvage;
   }

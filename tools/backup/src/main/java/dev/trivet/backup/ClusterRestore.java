@@ -39,17 +39,18 @@ final class ClusterRestore implements AutoCloseable {
   private long sequence;
 
   ClusterRestore(
-      BackupCalls calls, RestoreJob job, ContentReader reader, Progress progress, Losses losses) {
+      BackupCalls calls,
+      RestoreJob job,
+      ContentReader reader,
+      Salvage salvage,
+      Progress progress,
+      Losses losses) {
     this.calls = calls;
     this.job = job;
-    this.salvage = new Salvage(reader);
+    this.salvage = salvage;
     this.rows = new SalvagedRows(salvage, progress);
     this.extents = new ExtentUpload(calls, progress, reader, job.getId());
     this.losses = losses;
-  }
-
-  Salvage salvage() {
-    return salvage;
   }
 
   /**
@@ -118,6 +119,11 @@ final class ClusterRestore implements AutoCloseable {
       }
     }
     return end;
+  }
+
+  /** Applies further rows of a section, after all others. */
+  void applyLast(Section section, RowChunk chunk) {
+    send(section, chunk);
   }
 
   private void nameLostData(SavedSection saved) {

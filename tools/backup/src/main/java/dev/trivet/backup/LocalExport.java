@@ -1,5 +1,7 @@
 package dev.trivet.backup;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.common.collect.FluentIterable;
 import com.google.protobuf.ByteString;
 import dev.trivet.backup.format.SavedIndex;
@@ -9,39 +11,52 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.Spool;
 import dev.trivet.errors.ErrorCode;
-import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.posix.Modes;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.RowChunk;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.blobs.Extent;
+import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Piece;
+import dev.trivet.tree.DirectoryWriter;
+import dev.trivet.tree.Keeps;
+import dev.trivet.tree.PrintedNames;
+import dev.trivet.tree.TolerantTarget;
+import dev.trivet.tree.TreeEntry;
+import dev.trivet.tree.TreeFile;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Writes the current blobs of a backup's bucket, or its keys, as files below a local directory. It
- * needs no cluster. A first pass looks for conflicts, so that nothing is written if there is one.
- * What the backup lacks is left out, and named in the report.
+ * needs no cluster. Files and directories are private to their owner. Conflicts are handled as by
+ * {@link PathRestore}. What the backup lacks is left out, and named in the report.
  */
 public final class LocalExport implements AutoCloseable {
+  private static final TreeFile DIRECTORY = TreeFile.empty(Modes.DIRECTORY | 0700);
+
   private final Repository repository;
   private final SavedIndex index;
-  private final ExportDirectory target;
+  private final DirectoryWriter writer;
+  private final RestoreTarget target;
   private final ContentReader reader;
   private final Salvage salvage;
   private final ChunkReader chunks;
   private final Spool parts = new Spool();
   private final RestoreReport.Builder report = RestoreReport.newBuilder();
   private final Losses losses = new Losses(report);
+  private final RestoreNotes notes;
+  private Predicate<String> isExcluded = _ -> false;
 
   /** The names of blobs that are directories of other blobs. */
   private final DiskMap directories = new DiskMap();
@@ -53,11 +68,27 @@ public final class LocalExport implements AutoCloseable {
       Repository repository, BackupSummary backup, Path directory, PathRestore.Existing existing) {
     this.repository = repository;
     this.index = repository.openIndex(backup);
-    this.target = new ExportDirectory(directory, existing);
+    this.notes = new RestoreNotes(repository.progress(), report);
+    try {
+      this.writer = PathRestore.writerTo(directory, Keeps.PRIVATE, notes);
+    } catch (IOException e) {
+      throw PathRestore.failure(e);
+    }
+    this.target = new RestoreTarget(writer, existing, report);
     this.reader = repository.reader();
-    this.salvage = new Salvage(reader);
+    this.salvage = new Salvage(reader, () -> repository.requirePresent(backup));
     this.chunks = new ChunkReader(salvage::rows);
     report.setBackupId(backup.getId());
+  }
+
+  /** Leaves out the blobs and keys whose names match, as paths of a {@link TreeEntry}. */
+  public LocalExport without(Predicate<String> excluded) {
+    isExcluded = excluded;
+    return this;
+  }
+
+  private boolean isWanted(ByteString name) {
+    return !isExcluded.test("./" + name.toString(ISO_8859_1));
   }
 
   /**
@@ -69,11 +100,22 @@ public final class LocalExport implements AutoCloseable {
             .transformAndConcat(SectionIndex::getChunksList)
             .transform(chunks::read);
     try (SavedKeys keys = new SavedKeys(rows)) {
-      keys.forEach(
-          (key, _) -> target.check(List.of(ExportNames.encode(key)), /* isDirectory= */ false));
-      var _ = target.makeDirectory(List.of());
-      keys.forEach((key, value) ->
-          write(key, List.of(ExportNames.encode(key)), /* isEncoded= */ true, 0, value::writeTo));
+      keys.forEach((key, value) -> {
+        if (isWanted(key)) {
+          var _ = target.check(entryOf(List.of(ExportNames.encode(key)), fileOf(value)));
+        }
+      });
+      add(entryOf(List.of(), DIRECTORY));
+      keys.forEach((key, value) -> {
+        if (isWanted(key)) {
+          write(
+              key,
+              List.of(ExportNames.encode(key)),
+              /* isEncoded= */ true,
+              fileOf(value),
+              () -> {});
+        }
+      });
       keys.nameLostKeys(index.end().getKeys(), losses);
     }
     return finish();
@@ -103,9 +145,9 @@ public final class LocalExport implements AutoCloseable {
                 .formatted(
                     name, report.getBackupId(), LostData.printable(unmatched.iterator().next())));
       }
-      forEach(bucket, paths, blob -> target.check(pathOf(blob), isDirectory(blob)));
-      var _ = target.makeDirectory(List.of());
       ExtentPieces pieces = new ExtentPieces(salvage, repository.progress());
+      forEach(bucket, paths, blob -> target.check(entryOf(pathOf(blob), fileOf(blob, pieces))));
+      add(entryOf(List.of(), DIRECTORY));
       forEach(bucket, paths, blob -> write(bucket, blob, pieces));
       unmatched.forEach(path -> losses.add("blob " + name + "/" + LostData.printable(path)));
       bucket.nameUnknownBlobs(losses);
@@ -122,10 +164,11 @@ public final class LocalExport implements AutoCloseable {
                 "backup " + report.getBackupId() + " has no bucket " + name));
   }
 
-  private static void forEach(
-      SavedBucket bucket, List<String> paths, Consumer<SavedBucket.Blob> visitor) {
+  private void forEach(SavedBucket bucket, List<String> paths, Consumer<SavedBucket.Blob> visitor) {
     bucket.forEach(blob -> {
-      if (blob.isCurrent() && paths.stream().anyMatch(path -> isBelow(blob, path))) {
+      if (blob.isCurrent()
+          && isWanted(blob.row().getKey())
+          && paths.stream().anyMatch(path -> isBelow(blob, path))) {
         visitor.accept(blob);
       }
     });
@@ -133,6 +176,11 @@ public final class LocalExport implements AutoCloseable {
 
   /** A path may begin and end with a slash that the blob's name lacks. */
   private static boolean isBelow(SavedBucket.Blob blob, String path) {
+    return startsWith(blob, path)
+        || startsWith(blob, PrintedNames.unescaped(ByteString.copyFromUtf8(path)).toStringUtf8());
+  }
+
+  private static boolean startsWith(SavedBucket.Blob blob, String path) {
     String name = blob.row().getKey().toStringUtf8() + "/";
     String directory = path.endsWith("/") ? path : path + "/";
     return name.startsWith(directory) || ("/" + name).startsWith(directory);
@@ -165,7 +213,7 @@ public final class LocalExport implements AutoCloseable {
   private void write(SavedBucket bucket, SavedBucket.Blob blob, ExtentPieces pieces) {
     List<ByteString> path = pathOf(blob);
     if (isDirectory(blob)) {
-      var _ = target.makeDirectory(path);
+      add(entryOf(path, DIRECTORY));
       return;
     }
     if (bucket.lacksDataOf(blob)) {
@@ -181,56 +229,88 @@ public final class LocalExport implements AutoCloseable {
               "warning: blobs whose names cannot be paths are in %s, under percent-encoded names; the first is %s"
                   .formatted(ExportNames.ENCODED_DIRECTORY.toStringUtf8(), bucket.nameOf(blob)));
     }
-    try {
-      write(
-          blob.row().getKey(),
-          path,
-          isEncoded,
-          blob.object().getManifest().getModifiedMillis(),
-          out -> read(blob, pieces, out));
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
-        throw e;
-      }
-      losses.add(bucket.nameOf(blob));
-    }
+    write(
+        blob.row().getKey(),
+        path,
+        isEncoded,
+        fileOf(blob, pieces),
+        () -> losses.add(bucket.nameOf(blob)));
   }
 
-  private void read(SavedBucket.Blob blob, ExtentPieces pieces, OutputStream out)
-      throws IOException {
-    blob.object().getInlineContent().writeTo(out);
-    for (Piece piece : blob.pieces()) {
-      Extent extent = piece.getExtent();
-      repository.progress().expect(piece.getLength());
-      pieces.read(
-          RowData.sizeOf(extent.getId(), extent.getSizeBytes()),
-          piece.getOffset(),
-          piece.getLength(),
-          (_, bytes) -> bytes.writeTo(out));
+  private TreeFile fileOf(SavedBucket.Blob blob, ExtentPieces pieces) {
+    if (isDirectory(blob)) {
+      return DIRECTORY;
     }
+    Manifest manifest = blob.object().getManifest();
+    return new StreamedFile(
+        manifest.getSizeBytes(),
+        manifest.getModifiedMillis(),
+        sink -> {
+          sink.accept(0, blob.object().getInlineContent());
+          long done = blob.object().getInlineContent().size();
+          for (Piece piece : blob.pieces()) {
+            long start = done;
+            Extent extent = piece.getExtent();
+            repository.progress().expect(piece.getLength());
+            pieces.read(
+                RowData.sizeOf(extent.getId(), extent.getSizeBytes()),
+                piece.getOffset(),
+                piece.getLength(),
+                (offset, bytes) -> sink.accept(start + offset, bytes));
+            done += piece.getLength();
+          }
+        });
+  }
+
+  private static TreeFile fileOf(ByteString content) {
+    return new StreamedFile(
+        content.size(), System.currentTimeMillis(), sink -> sink.accept(0, content));
+  }
+
+  private static TreeEntry entryOf(List<ByteString> path, TreeFile file) {
+    return new TreeEntry(
+        TreeEntry.ROOT
+            + path.stream()
+                .map(name -> "/" + name.toString(ISO_8859_1))
+                .collect(Collectors.joining()),
+        file,
+        "");
   }
 
   private void write(
-      ByteString name,
-      List<ByteString> path,
-      boolean isEncoded,
-      long modifiedMillis,
-      ExportDirectory.Content content) {
+      ByteString name, List<ByteString> path, boolean isEncoded, TreeFile file, Runnable onDamage) {
     ByteString fullName = isEncoded ? ExportNames.fileForFullName(path.getLast()) : null;
     if (fullName != null) {
       List<ByteString> beside = new ArrayList<>(path);
       beside.set(path.size() - 1, fullName);
-      var _ = target.write(beside, modifiedMillis, name::writeTo);
+      long kept = report.getKeptFiles();
+      add(entryOf(beside, fileOf(name)));
+      report.setKeptFiles(kept);
     }
-    if (target.write(path, modifiedMillis, content)) {
+    if (add(entryOf(path, file), onDamage)) {
       report.setRestoredFiles(report.getRestoredFiles() + 1);
-    } else {
-      report.setKeptFiles(report.getKeptFiles() + 1);
+    }
+  }
+
+  private void add(TreeEntry entry) {
+    var _ = add(entry, () -> {});
+  }
+
+  /** Returns whether the entry was written. */
+  private boolean add(TreeEntry entry, Runnable onDamage) {
+    try {
+      return new TolerantTarget(target.leavingOutDamage(onDamage), notes).add(entry) >= 0;
+    } catch (IOException e) {
+      throw PathRestore.failure(e);
     }
   }
 
   private RestoreReport finish() {
-    target.finish();
+    try {
+      target.finish();
+    } catch (IOException e) {
+      throw PathRestore.failure(e);
+    }
     losses.blame(salvage);
     return Losses.requireAnything(report.build());
   }
@@ -242,5 +322,10 @@ public final class LocalExport implements AutoCloseable {
     chunks.close();
     reader.close();
     target.close();
+    try {
+      writer.close();
+    } catch (IOException e) {
+      throw PathRestore.failure(e);
+    }
   }
 }

@@ -9,6 +9,7 @@ import dev.trivet.proto.backup.BackupIndex;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import dev.trivet.tree.PrintedNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -87,7 +88,7 @@ public final class LostData {
 
   /** A name must not forge a line, control the terminal, or fill the index. */
   public static String printable(String name) {
-    String text = name.replaceAll("\\p{Cc}", "?");
+    String text = PrintedNames.printable(name);
     return text.length() > MAX_NAME_CHARS ? text.substring(0, MAX_NAME_CHARS) + "..." : text;
   }
 

@@ -7,15 +7,19 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.localio.RawPaths;
-import dev.trivet.posix.Modes;
+import dev.trivet.localio.PathCalls;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
+import dev.trivet.tree.CopyListener;
 import dev.trivet.tree.DirectoryWriter;
-import dev.trivet.tree.FileSession;
+import dev.trivet.tree.Keeps;
+import dev.trivet.tree.PrintedNames;
+import dev.trivet.tree.TargetVolume;
+import dev.trivet.tree.TolerantTarget;
 import dev.trivet.tree.TreeCopy;
 import dev.trivet.tree.TreeEntry;
 import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeSource;
 import dev.trivet.tree.TreeTarget;
 import dev.trivet.tree.TreeWalk;
 import dev.trivet.tree.VolumeWriter;
@@ -29,17 +33,19 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Restores files and directories of a backup's volume to the same paths in a volume or below a
- * local directory. A first walk looks for conflicts, so that nothing is written if there is one. A
- * file that the backup lacks anything of is left out, and named in the report. Symbolic links are
- * followed neither in the backup nor in the target. Not thread-safe.
+ * local directory. Unless there is a rule for files that exist, a first walk looks for conflicts,
+ * so that nothing is written if there is one. A file that the backup lacks anything of is left out,
+ * and named in the report. Symbolic links are followed neither in the backup nor in the target. Not
+ * thread-safe.
  */
 public final class PathRestore implements AutoCloseable {
-  /** What to do if a file to restore exists. Directories are merged in any case. */
+  /** What to do if a file to restore exists, and differs. Directories are merged in any case. */
   public enum Existing {
     FAIL,
     KEEP,
@@ -50,10 +56,12 @@ public final class PathRestore implements AutoCloseable {
   private final String volumeName;
   private final Set<List<String>> paths = new LinkedHashSet<>();
   private final Existing existing;
+  private Predicate<String> isExcluded = _ -> false;
   private final BackupFiles files;
 
   /**
-   * @param paths from the volume's root, with or without a leading slash or "VOLUME:/"
+   * @param paths from the volume's root, with or without a leading slash or "VOLUME:/". If there is
+   *     none, all files are restored, but an existing target keeps its own attributes
    * @throws TrivetException INVALID_ARGUMENT for a path that is empty or has ".."
    */
   public PathRestore(Repository repository, String volume, List<String> paths, Existing existing) {
@@ -62,6 +70,12 @@ public final class PathRestore implements AutoCloseable {
     paths.forEach(path -> this.paths.add(namesOf(path, volume)));
     this.existing = existing;
     this.files = new BackupFiles(repository);
+  }
+
+  /** Leaves paths out, as {@link TreeSource#without} does. */
+  public PathRestore without(Predicate<String> excluded) {
+    isExcluded = excluded;
+    return this;
   }
 
   private static List<String> namesOf(String argument, String volume) {
@@ -142,11 +156,16 @@ public final class PathRestore implements AutoCloseable {
                           ? "a symbolic link, which is not followed"
                           : "not a directory"));
         }
+        SavedFile directory = file;
         ByteString name = ByteString.copyFromUtf8(text);
-        if (narrows) {
-          only.computeIfAbsent(file.inode(), _ -> new HashSet<>()).add(name);
+        file = volume.lookup(directory, name);
+        if (file == null && !PrintedNames.unescaped(name).equals(name)) {
+          name = PrintedNames.unescaped(name);
+          file = volume.lookup(directory, name);
         }
-        file = volume.lookup(file, name);
+        if (narrows) {
+          only.computeIfAbsent(directory.inode(), _ -> new HashSet<>()).add(name);
+        }
         if (file == null && volume.mayLackNames()) {
           throw ErrorCode.DATA_LOST.exception(
               source
@@ -165,15 +184,15 @@ public final class PathRestore implements AutoCloseable {
     return only;
   }
 
-  /** Creates the volume if it does not exist. It must not be mounted. */
+  /** A volume that does not exist gets its name at the end. One that does must not be mounted. */
   public RestoreReport intoVolume(BackupSummary backup, TrivetClient client, String name) {
     try (SavedVolume volume = volumeOf(backup)) {
       Copy copy = new Copy(backup, volume);
-      boolean isNew = FileSession.createVolumeIfAbsent(client, name);
-      try (FileSession session = FileSession.open(client, name, "trivet backup restore");
-          VolumeWriter target = new VolumeWriter(session)) {
-        // Another client may have used a new volume before this session began.
-        return copy.into(target, /* isFresh= */ isNew && session.isEmpty());
+      try (TargetVolume target = TargetVolume.openOrCreate(client, name, "trivet backup restore");
+          VolumeWriter writer = new VolumeWriter(target.session())) {
+        RestoreReport report = copy.into(writer, /* isFresh= */ target.isNew());
+        target.publish("");
+        return report;
       }
     } catch (IOException e) {
       throw failure(e);
@@ -184,15 +203,22 @@ public final class PathRestore implements AutoCloseable {
   public RestoreReport intoDirectory(BackupSummary backup, Path directory) {
     try (SavedVolume volume = volumeOf(backup)) {
       Copy copy = new Copy(backup, volume);
-      ContainerFiles.requirePersistent(directory);
-      Path root = Files.exists(directory) ? directory.toRealPath() : directory;
-      try (DirectoryWriter target =
-          new DirectoryWriter(root, DirectoryWriter.Keeps.EVERYTHING, RawPaths::linkTarget, copy)) {
+      try (DirectoryWriter target = writerTo(directory, Keeps.EVERYTHING, copy.notes)) {
         return copy.into(target, /* isFresh= */ false);
       }
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  static DirectoryWriter writerTo(Path directory, Keeps keeps, CopyListener listener)
+      throws IOException {
+    ContainerFiles.requirePersistent(directory);
+    return new DirectoryWriter(
+        Files.exists(directory) ? directory.toRealPath() : directory,
+        keeps,
+        PathCalls.LOCAL,
+        listener);
   }
 
   static TrivetException failure(IOException cause) {
@@ -206,12 +232,12 @@ public final class PathRestore implements AutoCloseable {
   }
 
   /** The restore from one backup. */
-  private final class Copy implements DirectoryWriter.Listener {
+  private final class Copy {
     private final SavedVolume volume;
     private final Map<Long, Set<ByteString>> only;
     private final RestoreReport.Builder report = RestoreReport.newBuilder();
     private final Losses losses = new Losses(report);
-    private final Set<String> warned = new HashSet<>();
+    private final RestoreNotes notes = new RestoreNotes(repository.progress(), report);
 
     /** Whether all names of some directory are wanted. */
     private boolean hasWholeDirectory;
@@ -222,34 +248,39 @@ public final class PathRestore implements AutoCloseable {
       report.setBackupId(backup.getId());
     }
 
-    /** A directory that exists keeps its attributes, except for the root of a fresh volume. */
-    RestoreReport into(TreeTarget.Browsable target, boolean isFresh) throws IOException {
+    /**
+     * The directories at or below the paths get their attributes, and so does a fresh volume's
+     * root.
+     */
+    RestoreReport into(TreeTarget.Browsable writer, boolean isFresh) throws IOException {
       TreeFile root = files.tree(volume, only).root(/* wantsContent= */ true);
-      try (TreeWalk walk = new TreeWalk(root)) {
-        for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
-          if (!exists(target, entry)) {
-            walk.skipContent();
+      try (RestoreTarget target = new RestoreTarget(writer, existing, report)) {
+        try (TreeSource walk = new TreeWalk(root).without(isExcluded)) {
+          for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+            if (isUnknown(entry) || !target.check(entry)) {
+              walk.skipContent();
+            }
           }
         }
-      }
-      TreeTarget selecting =
-          new TreeTarget() {
-            @Override
-            public long add(TreeEntry entry) throws IOException {
-              return restore(target, entry, isFresh);
-            }
+        TreeTarget selecting =
+            new TreeTarget() {
+              @Override
+              public long add(TreeEntry entry) throws IOException {
+                return restore(target, entry, isFresh);
+              }
 
-            @Override
-            public void finish() throws IOException {
-              target.finish();
-            }
-          };
-      try (TreeWalk walk = new TreeWalk(root)) {
-        report.setRestoredFiles(TreeCopy.run(walk, selecting).files());
-      } catch (IOException e) {
-        throw partly(failure(e));
-      } catch (TrivetException e) {
-        throw partly(e);
+              @Override
+              public void finish() throws IOException {
+                target.finish();
+              }
+            };
+        try (TreeSource walk = new TreeWalk(root).without(isExcluded)) {
+          report.setRestoredFiles(TreeCopy.run(walk, new TolerantTarget(selecting, notes)).files());
+        } catch (IOException e) {
+          throw partly(failure(e));
+        } catch (TrivetException e) {
+          throw isFresh ? e : partly(e);
+        }
       }
       if (volume.mayLackNames() && hasWholeDirectory) {
         losses.add("perhaps some files of volume " + volumeName + ", and their names");
@@ -262,69 +293,35 @@ public final class PathRestore implements AutoCloseable {
       return e.code().exception(e.getMessage() + "; some files may have been restored", e);
     }
 
-    /** Whether the target has the entry's path. Throws if that is in the way. */
-    private boolean exists(TreeTarget.Browsable target, TreeEntry entry) throws IOException {
+    /** Whether not even the type of a file is known. */
+    private static boolean isUnknown(TreeEntry entry) {
       SavedFile file = SavedTree.savedOf(entry.file());
-      int type = file.isStandIn() && !file.isDirectory() ? 0 : target.typeAt(entry.path());
-      if (type == 0) {
-        return false;
-      }
-      if (type != Modes.DIRECTORY && file.isDirectory()) {
-        throw ErrorCode.NOT_A_DIRECTORY.exception(
-            file.path()
-                + " is a directory in the backup, but a file or symbolic link in the target");
-      }
-      if (type == Modes.DIRECTORY && !file.isDirectory()) {
-        throw ErrorCode.IS_A_DIRECTORY.exception(
-            file.path() + " is a directory in the target, but not in the backup");
-      }
-      if (type != Modes.DIRECTORY && existing == Existing.FAIL) {
-        throw ErrorCode.ENTRY_EXISTS.exception(file.path() + " exists in the target");
-      }
-      return true;
+      return file.isStandIn() && !file.isDirectory();
     }
 
-    private long restore(TreeTarget.Browsable target, TreeEntry entry, boolean isFresh)
+    private long restore(RestoreTarget target, TreeEntry entry, boolean isFresh)
         throws IOException {
       SavedFile file = SavedTree.savedOf(entry.file());
-      boolean exists = exists(target, entry);
       if (file.isDirectory()) {
-        hasWholeDirectory |= !only.containsKey(file.inode());
-        if (volume.lacksAttributesOf(file)) {
+        boolean isWhole = !only.containsKey(file.inode());
+        hasWholeDirectory |= isWhole;
+        boolean lacksAttributes = volume.lacksAttributesOf(file);
+        if (lacksAttributes) {
           losses.add("the attributes of directory " + volumeName + ":" + file.path());
         }
-        return exists && !isFresh ? 0 : target.add(entry);
-      }
-      if (exists && existing == Existing.KEEP) {
-        report.setKeptFiles(report.getKeptFiles() + 1);
-        return TreeTarget.LEFT_OUT;
-      }
-      try {
-        if (!volume.lacksDataOf(file)) {
+        boolean isNamed = isWhole && !(entry.isRoot() && paths.isEmpty());
+        if (isFresh || (isNamed && !lacksAttributes)) {
           return target.add(entry);
         }
-      } catch (TrivetException e) {
-        if (e.code() != ErrorCode.REPOSITORY_DAMAGED) {
-          throw e;
-        }
+        target.addParent(entry);
+        return 0;
       }
-      losses.add(LostData.nameOf(volume.section(), file));
-      return TreeTarget.LEFT_OUT;
-    }
-
-    @Override
-    public void leftOut(TreeEntry entry) {
-      warn("devices, FIFOs and sockets are restored only into a volume", entry.path());
-    }
-
-    @Override
-    public void warn(String warning, String path) {
-      if (warned.add(warning)) {
-        String shown = TreeEntry.bytes(path.equals(".") ? "/" : path.substring(1)).toStringUtf8();
-        repository
-            .progress()
-            .note("warning: " + warning + "; first at " + LostData.printable(shown));
+      Runnable lose = () -> losses.add(LostData.nameOf(volume.section(), file));
+      if (volume.lacksDataOf(file) && (isUnknown(entry) || !target.keeps(entry))) {
+        lose.run();
+        return TreeTarget.LEFT_OUT;
       }
+      return target.leavingOutDamage(lose).add(entry);
     }
   }
 }

@@ -2,6 +2,7 @@ package dev.trivet.backup;
 
 import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import dev.trivet.backup.format.SavedIndex;
 import dev.trivet.backup.format.SavedSection;
 import dev.trivet.backup.repository.ContentReader;
@@ -12,6 +13,8 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.retry.RetryPolicy;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.accesskeys.AccessKey;
+import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.CancelRestore;
 import dev.trivet.proto.backup.RestoreJob;
@@ -22,17 +25,23 @@ import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.snapshot.SnapshotEnd;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * Restores a backup, or one volume or bucket of it. All files are read and verified before the
- * first row is applied. If damage ends the restore, the job is cancelled, which frees the extents
- * sent so far; after any other failure the job stays, and the next attempt continues it.
+ * first row is applied. If damage or a prune ends the restore, the job is cancelled, which frees
+ * the extents sent so far; after any other failure the job stays, and the next attempt continues
+ * it.
  *
  * <p>Files and blobs whose data the backup lacks come back as they were: they exist, and reading
  * the lost part fails.
  */
 public final class RestoreTransfer {
   private static final Duration BEGIN_LIMIT = Duration.ofMinutes(10);
+
+  /** From this feature level on, the cluster accepts access keys with the rows of a bucket. */
+  private static final int BUCKET_KEYS_LEVEL = 11;
 
   /**
    * What to restore.
@@ -102,26 +111,91 @@ public final class RestoreTransfer {
     Losses losses = new Losses(report);
     try (ContentReader reader = repository.reader()) {
       RestoreJob job = begin();
+      Salvage salvage = new Salvage(reader, () -> repository.requirePresent(backup));
       try (ClusterRestore restore =
-          new ClusterRestore(calls, job, reader, repository.progress(), losses)) {
+          new ClusterRestore(calls, job, reader, salvage, repository.progress(), losses)) {
+        List<AccessKeyRecord> keys;
         try {
-          report.setSentBytes(restore.prepare(sections, acceptsDamage));
+          keys = keysOfBucket(reader);
+          report.setSentBytes(
+              tellingPruneFromDamage(() -> restore.prepare(sections, acceptsDamage)));
         } catch (TrivetException e) {
-          throw e.code() == ErrorCode.REPOSITORY_DAMAGED ? cancelled(job, e) : e;
+          throw e.code() == ErrorCode.REPOSITORY_DAMAGED || e.code() == ErrorCode.BACKUP_NOT_FOUND
+              ? cancelled(job, e)
+              : e;
         }
         SnapshotEnd end = index.end().toBuilder().setRevisionBump(revisionBump).build();
         for (SavedSection section : Iterables.filter(sections, restore::canApply)) {
           end = restore.apply(section, end);
           report.addSections(renamed(section));
         }
+        if (!keys.isEmpty()) {
+          restore.applyLast(sections.getFirst().section(), SavedAccessKeys.rowsOf(keys));
+        }
         finish(job, end, report);
+        noteKeys(keys, report);
         for (SavedSection volume : Iterables.filter(sections, each -> !restore.canApply(each))) {
           restoreFiles(volume, report, losses);
         }
-        losses.blame(restore.salvage());
+        losses.blame(salvage);
       }
     }
     return report.build();
+  }
+
+  private long tellingPruneFromDamage(LongSupplier read) {
+    try {
+      return read.getAsLong();
+    } catch (TrivetException e) {
+      if (e.code() == ErrorCode.REPOSITORY_DAMAGED) {
+        repository.requirePresent(backup);
+      }
+      throw e;
+    }
+  }
+
+  /** The access keys that come back with a bucket. They were deleted with it, and name it. */
+  private List<AccessKeyRecord> keysOfBucket(ContentReader reader) {
+    if (target.kind() != Section.Kind.BUCKET || !target.name().equals(target.sourceName())) {
+      return List.of();
+    }
+    Salvage salvage = new Salvage(reader, () -> repository.requirePresent(backup));
+    List<AccessKeyRecord> keys = SavedAccessKeys.ofBucket(index, salvage, target.name());
+    if (!salvage.problems().isEmpty()) {
+      repository
+          .progress()
+          .note("warning: the bucket may lack access keys: " + salvage.problems().getFirst());
+    }
+    if (!keys.isEmpty() && client.cluster().status().getFeatureLevel() < BUCKET_KEYS_LEVEL) {
+      repository
+          .progress()
+          .note(
+              "warning: the bucket's access keys do not come back before 'trivet cluster finalize-upgrade'; create new ones");
+      return List.of();
+    }
+    return keys;
+  }
+
+  private void noteKeys(List<AccessKeyRecord> saved, RestoreReport.Builder report) {
+    if (saved.isEmpty()) {
+      return;
+    }
+    Map<String, AccessKey> present =
+        Maps.uniqueIndex(calls.accessKeys(), AccessKey::getAccessKeyId);
+    for (AccessKeyRecord each : saved) {
+      AccessKey key = present.get(each.getId());
+      if (key == null) {
+        repository
+            .progress()
+            .note(
+                "warning: access key %s does not come back: the user %s is gone, or has too many keys"
+                    .formatted(each.getId(), each.getSettings().getUser()));
+      } else if (key.getStatus() == AccessKey.Status.WRONG_SECRET) {
+        report.setUnusableAccessKeys(report.getUnusableAccessKeys() + 1);
+      } else {
+        repository.progress().note("access key " + each.getId() + " is back");
+      }
+    }
   }
 
   private Section renamed(SavedSection saved) {
@@ -156,7 +230,8 @@ public final class RestoreTransfer {
       RestoreReport restored = files.intoVolume(backup, client, renamed(saved).getName());
       report.addSections(renamed(saved));
       losses.add("the owner, settings and snapshots of " + volume);
-      losses.addAll(restored.getLostNamesList(), restored.getLostTotal());
+      losses.addAll(
+          restored.getLostNamesList(), restored.getLostTotal() + restored.getFailedFiles());
     } catch (TrivetException e) {
       // The cluster may ask for a login by now, and the report must not get lost over that.
       losses.add(
@@ -211,8 +286,10 @@ public final class RestoreTransfer {
   /** Returns the bytes that the job lacked. Throws REPOSITORY_DAMAGED at any damage. */
   public long sendExtents(long job, ContentReader reader) {
     try (ExtentUpload extents = new ExtentUpload(calls, repository.progress(), reader, job)) {
-      return extents.send(
-          FluentIterable.from(sections).transformAndConcat(each -> each.parts(reader::read)), null);
+      return tellingPruneFromDamage(() ->
+          extents.send(
+              FluentIterable.from(sections).transformAndConcat(each -> each.parts(reader::read)),
+              null));
     }
   }
 }

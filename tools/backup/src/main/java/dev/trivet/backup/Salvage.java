@@ -50,14 +50,17 @@ final class Salvage {
   private static final int MAX_PROBLEMS = 10;
 
   private final ContentReader reader;
+  private final Runnable requireBackup;
 
   /** Marks the lost ranges of a chunk until it is parsed. No user's data begins with it. */
   private final ByteString marker = ByteString.copyFromUtf8(UUID.randomUUID().toString());
 
   @GuardedBy("this") private final Set<String> problems = new LinkedHashSet<>();
 
-  Salvage(ContentReader reader) {
+  /** Before anything counts as lost, the second argument throws unless the backup still exists. */
+  Salvage(ContentReader reader, Runnable requireBackup) {
     this.reader = reader;
+    this.requireBackup = requireBackup;
   }
 
   /** An extent that no repository has, which takes the place of the lost bytes of some content. */
@@ -152,9 +155,14 @@ final class Salvage {
     return noted(reader.salvage(extent, number));
   }
 
-  private synchronized Salvaged noted(Salvaged content) {
-    if (!content.isIntact() && problems.size() < MAX_PROBLEMS) {
-      problems.add(content.problem());
+  private Salvaged noted(Salvaged content) {
+    if (!content.isIntact()) {
+      requireBackup.run();
+      synchronized (this) {
+        if (problems.size() < MAX_PROBLEMS) {
+          problems.add(content.problem());
+        }
+      }
     }
     return content;
   }

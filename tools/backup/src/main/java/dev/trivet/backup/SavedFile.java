@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.log.InodeRecord;
+import dev.trivet.tree.PrintedNames;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +49,7 @@ record SavedFile(@Nullable SavedFile parent, ByteString name, InodeRecord record
   String path() {
     Deque<String> names = new ArrayDeque<>();
     for (SavedFile at = this; at.parent != null; at = at.parent) {
-      names.addFirst(at.name.toStringUtf8());
+      names.addFirst(PrintedNames.asText(at.name));
     }
     return LostData.printable("/" + String.join("/", names));
   }

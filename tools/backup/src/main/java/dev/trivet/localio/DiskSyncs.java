@@ -4,17 +4,11 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -71,10 +65,7 @@ final class DiskSyncs implements AutoCloseable {
 
   private static @Nullable Disk open(Path directory) {
     try (Arena arena = Arena.ofConfined()) {
-      byte[] name = RawPaths.bytesOf(directory.toAbsolutePath()).toByteArray();
-      MemorySegment path =
-          arena.allocateFrom(ValueLayout.JAVA_BYTE, Arrays.copyOf(name, name.length + 1));
-      int descriptor = Libc.call("open", path.address(), O_CLOEXEC);
+      int descriptor = Libc.call("open", Libc.text(arena, RawPaths.bytesOf(directory)), O_CLOEXEC);
       return descriptor < 0 ? null : new Disk(directory, descriptor);
     }
   }
@@ -83,8 +74,8 @@ final class DiskSyncs implements AutoCloseable {
     for (Disk disk : disks.values()) {
       // Before Linux 5.17, only fsync reports that the file system's own journal has failed.
       if (disk != null
-          && (Libc.call("syncfs", disk.descriptor(), 0) < 0
-              || Libc.call("fsync", disk.descriptor(), 0) < 0)) {
+          && (Libc.call("syncfs", disk.descriptor()) < 0
+              || Libc.call("fsync", disk.descriptor()) < 0)) {
         throw new FileSystemException(
             disk.directory().toString(), null, "its disk has failed to store the data, or is full");
       }
@@ -97,7 +88,7 @@ final class DiskSyncs implements AutoCloseable {
       force(channel);
     } catch (AccessDeniedException _) {
       // A directory that may be written but not read cannot be opened.
-      var _ = Libc.call("sync", 0, 0);
+      var _ = Libc.call("sync");
     }
   }
 
@@ -116,26 +107,7 @@ final class DiskSyncs implements AutoCloseable {
   public void close() {
     disks.values().stream()
         .filter(Objects::nonNull)
-        .forEach(disk -> Libc.call("close", requireNonNull(disk).descriptor(), 0));
+        .forEach(disk -> Libc.call("close", requireNonNull(disk).descriptor()));
     disks.clear();
-  }
-
-  /** Loaded at its first use, since linking takes longer than a small copy. */
-  private static final class Libc {
-    @SuppressWarnings("restricted") // The arguments are integers, which are passed in registers.
-    private static final MethodHandle ANY =
-        Linker.nativeLinker()
-            .downcallHandle(
-                FunctionDescriptor.of(
-                    ValueLayout.JAVA_INT, ValueLayout.JAVA_LONG, ValueLayout.JAVA_LONG));
-
-    static int call(String function, long first, long second) {
-      MemorySegment address = Linker.nativeLinker().defaultLookup().findOrThrow(function);
-      try {
-        return (int) ANY.invokeExact(address, first, second);
-      } catch (Throwable e) {
-        throw new IllegalStateException("cannot call " + function, e);
-      }
-    }
   }
 }

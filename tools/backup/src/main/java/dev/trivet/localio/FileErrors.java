@@ -2,8 +2,13 @@ package dev.trivet.localio;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
+import dev.trivet.errors.Errno;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.files.posix.ErrnoException;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -13,9 +18,25 @@ import java.nio.file.FileSystemLoopException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Turns an {@link IOException} into text without the name of its class. */
 public final class FileErrors {
+  /** Java does not show the errno. In another language, such an error is listed for each file. */
+  private static final Pattern OF_DISK =
+      Pattern.compile("(?i)no space left|quota exceeded|read-only file system|not connected");
+
+  /** The codes of the errors that leave other files unaffected. */
+  public static final Set<ErrorCode> OF_ONE_FILE =
+      Set.of(
+          ErrorCode.NOT_A_DIRECTORY,
+          ErrorCode.IS_A_DIRECTORY,
+          ErrorCode.ENTRY_EXISTS,
+          ErrorCode.NO_ENTRY,
+          ErrorCode.DATA_LOST,
+          ErrorCode.REPOSITORY_DAMAGED);
+
   private FileErrors() {}
 
   /**
@@ -63,6 +84,15 @@ public final class FileErrors {
   /** At most 1,000 characters on one line, for a report that the cluster stores. */
   public static String shortLine(String message) {
     return Ascii.truncate(CharMatcher.javaIsoControl().collapseFrom(message, ' '), 1000, "");
+  }
+
+  /** Whether an error would also hit the other files of a copy, as that of a full disk does. */
+  public static boolean hitsAllFiles(IOException e) {
+    return e instanceof InterruptedIOException
+        || (e.getCause() instanceof TrivetException cause && !OF_ONE_FILE.contains(cause.code()))
+        || (e.getCause() instanceof ErrnoException full
+            && (full.errno() == Errno.EDQUOT || full.errno() == Errno.ENOSPC))
+        || OF_DISK.matcher(reason(e)).find();
   }
 
   /** The cause alone, such as "permission denied". */

@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +67,9 @@ public final class PendingFiles implements Closeable {
   /** All temporary files, for a command that is interrupted. */
   private final Set<Path> parts = ConcurrentHashMap.newKeySet();
 
-  private final Thread cleanup = new Thread(() -> parts.forEach(part -> part.toFile().delete()));
+  private final PartFiles names = new PartFiles();
+  private final ExitHook cleanup = ExitHook.add(this::abandon);
+  private volatile boolean isAbandoned;
   private long pendingBytes;
 
   /** The kernel reports a failure once, so a later sync would prove nothing. */
@@ -82,7 +84,17 @@ public final class PendingFiles implements Closeable {
 
   public PendingFiles(Failures failures) {
     this.failures = failures;
-    Runtime.getRuntime().addShutdownHook(cleanup);
+  }
+
+  private void abandon() {
+    isAbandoned = true;
+    parts.forEach(part -> discard(part, new InterruptedIOException()));
+  }
+
+  private void requireRunning() throws InterruptedIOException {
+    if (isAbandoned) {
+      throw new InterruptedIOException("the command was stopped");
+    }
   }
 
   public static boolean isLocal(Path path) {
@@ -134,6 +146,9 @@ public final class PendingFiles implements Closeable {
           Set<OpenOption> create = Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
           try (FileChannel out =
               FileChannel.open(part, create, permissions(isPrivate ? 0600 : 0666))) {
+            if (isLocal(part) && !isBatched) {
+              PartFiles.protect(out);
+            }
             content.apply(out);
             if (isLocal(part)) {
               // The file is still open, because its mode may forbid opening it again.
@@ -160,22 +175,24 @@ public final class PendingFiles implements Closeable {
   private void put(
       Path target, boolean replaces, boolean isBatched, Step<Path> create, AtomicLong size)
       throws IOException {
-    // Without the file's own name, which may already be as long as a name can be.
-    String random = Long.toHexString(ThreadLocalRandom.current().nextLong());
-    Pending file = new Pending(target.resolveSibling(".trivet-" + random + ".part"), replaces);
-    if (isLocal(target)) {
-      parts.add(file.part());
-    }
+    Pending file = new Pending(partFor(target), replaces);
+    parts.add(file.part());
+    requireRunning();
     try {
       create.apply(file.part());
     } catch (IOException e) {
       discard(file.part(), e);
+      requireRunning();
       throw naming(target, file.part(), e);
     } catch (RuntimeException e) {
       discard(file.part(), e);
       throw e;
     }
     add(target, file, isBatched, size.get());
+  }
+
+  Path partFor(Path target) {
+    return names.next(target);
   }
 
   private synchronized void add(Path target, Pending file, boolean isBatched, long bytes)
@@ -210,6 +227,7 @@ public final class PendingFiles implements Closeable {
       parts.remove(file.part());
     } catch (IOException e) {
       discard(file.part(), e);
+      requireRunning();
       throw naming(target, file.part(), e);
     }
   }
@@ -240,9 +258,17 @@ public final class PendingFiles implements Closeable {
     for (Path each : missing) {
       boolean isBatched = isBatched(parentOf(each));
       Files.createDirectories(each, attributes);
+      names.noteNew(each);
       if (!isBatched) {
         changed(parentOf(each));
       }
+    }
+  }
+
+  /** Removes a file, if it exists. */
+  public synchronized void delete(Path file) throws IOException {
+    if (Files.deleteIfExists(file)) {
+      changed(parentOf(file));
     }
   }
 
@@ -280,6 +306,7 @@ public final class PendingFiles implements Closeable {
       try {
         rename(requireNonNull(pending.remove(target)), target);
       } catch (IOException e) {
+        requireRunning();
         failures.add(target, e);
       }
     }
@@ -315,16 +342,15 @@ public final class PendingFiles implements Closeable {
   /** After a failure of the copy, this keeps the files that are complete. */
   @Override
   public synchronized void close() throws IOException {
-    try (DiskSyncs _ = disks) {
-      publish();
-    } finally {
-      for (Path part : parts) {
-        Files.deleteIfExists(part);
-      }
+    try (disks;
+        names;
+        cleanup) {
       try {
-        Runtime.getRuntime().removeShutdownHook(cleanup);
-      } catch (IllegalStateException _) {
-        // The JVM is exiting.
+        publish();
+      } finally {
+        for (Path part : parts) {
+          Files.deleteIfExists(part);
+        }
       }
     }
   }

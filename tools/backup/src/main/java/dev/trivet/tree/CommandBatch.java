@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Collects operations into commands, each of which is applied atomically. The file data of one
- * command shares one extent. While a command is filled, the previous one is uploaded and the one
- * before it committed. None is applied after a failure.
+ * command shares one extent. While a command is filled, the previous few are uploaded, and
+ * committed in order. None is applied after a failure.
  */
 final class CommandBatch implements AutoCloseable {
   private static final int MAX_OPERATIONS = 256;
@@ -31,6 +31,10 @@ final class CommandBatch implements AutoCloseable {
   private static final int EXTENT_BYTES = 8 << 20;
   private static final int RESERVED_INODES = 16_384;
   private static final int MAX_UPLOAD_ATTEMPTS = 5;
+
+  /** Each holds its extent about twice, so a small heap gets fewer. */
+  private static final int IN_FLIGHT =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (6L * EXTENT_BYTES), 2, 4);
 
   /** The most that a group needs, with the times of its directories. */
   private static final int GROUP_OPERATIONS = 8;
@@ -44,6 +48,9 @@ final class CommandBatch implements AutoCloseable {
 
   /** The commands that were sent and not awaited, oldest first. */
   private final Deque<Background<MutateResponse>> sent = new ArrayDeque<>();
+
+  /** An inode whose change time every command sets; 0 for none. */
+  private long witness;
 
   private int dataBytes;
   private int operationBytes;
@@ -96,6 +103,12 @@ final class CommandBatch implements AutoCloseable {
     directoryTimes.put(directory, modifyTimeNanos);
   }
 
+  /** From now on, each command also sets the change time of an inode. 0 ends that. */
+  void touchWithEach(long inode) {
+    flush();
+    witness = inode;
+  }
+
   /** Adds bytes of a file. */
   void write(long inode, long offset, ByteString bytes) {
     for (int at = 0; at < bytes.size(); ) {
@@ -113,7 +126,7 @@ final class CommandBatch implements AutoCloseable {
   }
 
   private void makeRoom(int count, int bytes) {
-    if (operations.size() + directoryTimes.size() + count > MAX_OPERATIONS
+    if (operations.size() + directoryTimes.size() + count >= MAX_OPERATIONS
         || (operationBytes > MAX_OPERATION_BYTES && operations.size() >= groupEnd)
         || dataBytes + bytes > data.length) {
       send();
@@ -138,12 +151,18 @@ final class CommandBatch implements AutoCloseable {
     if (operations.isEmpty()) {
       return;
     }
-    awaitAllBut(1);
+    awaitAllBut(IN_FLIGHT - 1);
     directoryTimes.forEach((directory, nanos) ->
         operations.add(
             Operation.newBuilder()
                 .setSetAttributes(
                     SetAttributes.newBuilder().setInode(directory).setModifyTimeNanos(nanos))));
+    if (witness != 0) {
+      operations.add(
+          Operation.newBuilder()
+              .setSetAttributes(
+                  SetAttributes.newBuilder().setInode(witness).setModifyTimeNow(true)));
+    }
     List<Operation.Builder> command = List.copyOf(operations);
     ByteString bytes = ByteString.copyFrom(data, 0, dataBytes);
     Background<MutateResponse> previous = sent.peekLast();

@@ -6,299 +6,411 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
-import dev.trivet.errors.ErrorCode;
 import dev.trivet.localio.DiskMap;
+import dev.trivet.localio.DistinctNames;
 import dev.trivet.localio.FileErrors;
+import dev.trivet.localio.PartFiles;
+import dev.trivet.localio.PathCalls;
 import dev.trivet.localio.PendingFiles;
 import dev.trivet.localio.RawPaths;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.DirectoryEntry;
+import dev.trivet.proto.files.XattrList;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributeView;
-import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a tree to a path of a {@code java.nio} file system. Java cannot create devices, FIFOs and
- * sockets, or set most extended attributes, so these are left out. Directories are merged, and
- * never replace or give way to a file.
+ * sockets, so these are left out, as are extended attributes other than ACLs. Directories are
+ * merged, and never replace or give way to a file.
  *
  * <p>Each name is checked before it is used, which does not protect against a process that swaps a
  * directory for a symbolic link in between.
  */
 public final class DirectoryWriter implements TreeTarget.Browsable {
-  /** What a copy takes from its source. */
-  public enum Keeps {
-    /** Only the data, for a source that is a stream. */
-    DATA,
-    /** As cp: the time, and a new file's permissions without set-ID bits. */
-    PERMISSIONS,
-    /** Also the owners. It is an error if they cannot be set. */
-    OWNERS,
-    /** As a restore: all that can be set, with a warning for the rest. */
-    EVERYTHING
-  }
+  /** Every disk stores the times from 1981 to 2037, in steps of at most two seconds. */
+  private static final long SAFE_FROM_NANOS = TimeUnit.DAYS.toNanos(11 * 366);
 
-  /** Observes a copy. */
-  public interface Listener {
-    default void copied(long bytes) {}
+  private static final long SAFE_TO_NANOS = TimeUnit.DAYS.toNanos(68 * 365);
+  private static final Duration COARSEST_STEP = Duration.ofSeconds(2);
 
-    /** The entry is a device, a FIFO or a socket. */
-    default void leftOut(TreeEntry entry) {}
-
-    /** Some attributes of an entry are not kept. */
-    default void warn(String warning, String path) {}
-  }
-
-  private static final int SET_ID_BITS = Modes.SET_USER_ID | Modes.SET_GROUP_ID;
+  /** The modes of so many entries are read back, to find a disk that ignores them. */
+  private static final int CHECKED_MODES = 16;
 
   private final Path root;
   private final Keeps keeps;
-  private final Function<ByteString, Path> linkTargets;
-  private final Listener listener;
-  private final PendingFiles files = new PendingFiles();
+  private final PathCalls calls;
+  private final CopyListener listener;
+  private final PendingFiles files = new PendingFiles(this::failToName);
+  private final DistinctNames names = new DistinctNames(files);
 
-  /** The new directories as {@code DirectoryEntry}s with a path for a name, numbered from 0. */
-  private final DiskMap created = new DiskMap();
+  /**
+   * The directories to finish, numbered from 0: each a {@code DirectoryEntry} with a path for a
+   * name, and an {@code XattrList}.
+   */
+  private final DiskMap directories = new DiskMap();
+
+  /**
+   * The markers of the parents that this copy has created, by their paths. Those below them have
+   * none.
+   */
+  private final Map<String, Path> markers = new LinkedHashMap<>();
+
+  private String source = "";
 
   /** The directory that was used last. All names on its path were seen to be directories. */
   private String checkedPath = "";
 
   private Path checked;
+  private int checkedModes;
 
   /**
    * Writes nothing yet.
    *
    * @param root becomes the source's root, which may be a file; a link here is not followed
-   * @param linkTargets makes the path from which the file system creates a link with these bytes
    */
-  public DirectoryWriter(
-      Path root, Keeps keeps, Function<ByteString, Path> linkTargets, Listener listener) {
+  public DirectoryWriter(Path root, Keeps keeps, PathCalls calls, CopyListener listener) {
     this.root = root;
     this.checked = root;
     this.keeps = keeps;
-    this.linkTargets = linkTargets;
+    this.calls = calls;
     this.listener = listener;
   }
 
+  /** Names the copy's source in its markers. */
+  public DirectoryWriter from(String name) {
+    source = name;
+    return this;
+  }
+
+  /**
+   * Whether an interrupted copy from this source has created a directory with {@link #addParent}.
+   */
+  public static boolean isUnfinished(Path directory, String source) {
+    return Files.exists(markerOf(directory, source), NOFOLLOW_LINKS);
+  }
+
+  private static Path markerOf(Path directory, String source) {
+    return directory.resolveSibling(
+        PartFiles.markerFor(String.valueOf(directory.getFileName()), source));
+  }
+
   @Override
-  public int typeAt(String path) throws IOException {
-    PosixFileAttributes found = find(locate(path));
-    return found == null ? 0 : found.isDirectory() ? Modes.DIRECTORY : Modes.REGULAR;
+  public @Nullable TreeFile fileAt(String path) throws IOException {
+    Path target = locate(path, /* createsParents= */ false);
+    return target == null ? null : find(target);
   }
 
-  private @Nullable PosixFileAttributes find(Path path) throws IOException {
-    return PendingFiles.find(files.current(path), NOFOLLOW_LINKS);
+  private @Nullable LocalFile find(Path path) throws IOException {
+    try {
+      return LocalFile.entry(files.current(path), calls);
+    } catch (NoSuchFileException _) {
+      return null;
+    }
   }
 
-  /** Creates the directories that an archive has not listed. */
+  /** Creates the directories that the source has not listed. */
   private Path locate(String path) throws IOException {
+    return requireNonNull(locate(path, /* createsParents= */ true));
+  }
+
+  private @Nullable Path locate(String path, boolean createsParents) throws IOException {
     if (path.equals(TreeEntry.ROOT)) {
+      if (createsParents) {
+        files.createDirectories(
+            Objects.requireNonNullElse(root.toAbsolutePath().getParent(), root));
+      }
       return root;
     }
     String parent = TreeEntry.parentOf(path);
     if (!parent.equals(checkedPath)) {
       Path directory = root;
       for (String name : Splitter.on('/').split(parent)) {
-        directory = name.equals(".") ? root : RawPaths.child(directory, TreeEntry.bytes(name));
+        directory = name.equals(".") ? root : child(directory, TreeEntry.bytes(name));
         if (!isDirectory(directory)) {
-          files.createDirectories(directory);
+          if (!createsParents) {
+            return null;
+          }
+          createImplied(directory);
         }
       }
       checked = directory;
       checkedPath = parent;
     }
-    return RawPaths.child(checked, TreeEntry.nameOf(path));
+    return child(checked, TreeEntry.nameOf(path));
+  }
+
+  private Path child(Path directory, ByteString name) throws IOException {
+    Path child = RawPaths.child(directory, name);
+    names.claim(child);
+    return child;
+  }
+
+  private void createImplied(Path directory) throws IOException {
+    files.createDirectories(
+        directory, PendingFiles.permissions(keeps == Keeps.PRIVATE ? 0700 : 0777));
   }
 
   /** False if nothing is there. Throws if anything else is. */
   private boolean isDirectory(Path path) throws IOException {
-    PosixFileAttributes found = find(path);
-    if (found != null && !found.isDirectory()) {
-      throw ErrorCode.NOT_A_DIRECTORY.exception("cannot replace " + path + " with a directory");
+    PosixFileAttributes found = PendingFiles.find(files.current(path), NOFOLLOW_LINKS);
+    if (found != null) {
+      TreeEntry.requireSameKind(path.toString(), found.isDirectory(), /* isDirectory= */ true);
     }
     return found != null;
   }
 
   @Override
+  public void addParent(TreeEntry directory) throws IOException {
+    String path = directory.path();
+    Path target = locate(path);
+    if (markers.keySet().stream().noneMatch(marked -> path.startsWith(marked + "/"))) {
+      Path marker = markerOf(target, source);
+      if (!isUnfinished(target, source)) {
+        if (isDirectory(target)) {
+          openIfReadOnly(target, path);
+          return;
+        }
+        Files.createFile(marker);
+      }
+      markers.put(path, marker);
+    }
+    addDirectory(target, directory);
+  }
+
+  /** A restore may fill the caller's own read-only directory, which gets its attributes back. */
+  private void openIfReadOnly(Path directory, String path) throws IOException {
+    LocalFile old = requireNonNull(find(directory));
+    if (keeps == Keeps.EVERYTHING
+        && (old.attributes().getMode() & 0200) == 0
+        && !Files.isWritable(directory)) {
+      addDirectory(directory, new TreeEntry(path, old, ""));
+    }
+  }
+
+  @Override
   public long add(TreeEntry entry) throws IOException {
-    if (!Set.of(Modes.DIRECTORY, Modes.REGULAR, Modes.SYMBOLIC_LINK).contains(entry.type())) {
+    if (entry.isSpecial()) {
       listener.leftOut(entry);
       return LEFT_OUT;
-    }
-    if (entry.isRoot()) {
-      files.createDirectories(Objects.requireNonNullElse(root.toAbsolutePath().getParent(), root));
     }
     Path target = locate(entry.path());
     if (entry.isDirectory()) {
       addDirectory(target, entry);
       return 0;
     }
-    PosixFileAttributes old = find(target);
-    if (old != null && old.isDirectory()) {
-      throw ErrorCode.IS_A_DIRECTORY.exception(
-          "cannot replace the directory " + target + " with a file");
+    LocalFile old = find(target);
+    if (old != null) {
+      TreeEntry.requireSameKind(
+          target.toString(), Modes.isDirectory(old.attributes()), /* isDirectory= */ false);
     }
     // A restore must not overwrite a file that appears meanwhile.
-    boolean replaces = old != null || keeps != Keeps.EVERYTHING;
+    boolean replaces = old != null || (keeps != Keeps.EVERYTHING && keeps != Keeps.PRIVATE);
     if (!entry.hardLink().isEmpty()) {
       Path first = locate(entry.hardLink());
       files.putLink(target, replaces, part -> Files.createLink(part, files.current(first)));
       return 0;
     }
+    Metadata wanted = decide(entry, old);
     if (entry.type() == Modes.REGULAR) {
       try {
-        return addFile(target, entry, replaces, old != null && old.isRegularFile());
+        return addFile(target, entry, wanted, replaces, old != null);
       } catch (IOException e) {
-        throw e instanceof FileSystemException ? e : FileErrors.renaming(target, e);
+        throw e instanceof FileSystemException || e instanceof InterruptedIOException
+            ? e
+            : FileErrors.renaming(target, e);
       }
     }
     files.putLink(
         target,
         replaces,
         part -> {
-          Files.createSymbolicLink(part, linkTargets.apply(entry.attributes().getSymlinkTarget()));
-          setAttributes(part, entry.path(), entry.attributes());
+          Files.createSymbolicLink(part, calls.linkTarget(entry.attributes().getSymlinkTarget()));
+          setAttributes(part, entry.path(), wanted);
         });
     return 0;
   }
 
-  private void addDirectory(Path target, TreeEntry entry) throws IOException {
-    Attributes source = entry.attributes();
-    if (!isDirectory(target)) {
-      // The final attributes as far as possible, in case this copy is stopped and repeated.
-      Attributes open = source.toBuilder().setMode(source.getMode() | 0700).build();
-      files.createDirectories(target, PendingFiles.permissions(open.getMode()));
-      if (keeps == Keeps.EVERYTHING) {
-        setAttributes(target, entry.path(), open);
-      }
-      DirectoryEntry.Builder record =
-          DirectoryEntry.newBuilder().setName(TreeEntry.bytes(entry.path())).setAttributes(source);
-      created.put(DiskMap.bytes(created.size()), record.build().toByteString());
-    } else if (keeps == Keeps.OWNERS && !entry.isRoot()) {
-      // A directory that the user has named, such as the current one, keeps its owner.
-      files.change(target, directory -> setOwner(directory, source.getUid(), source.getGid()));
-    }
+  private Metadata decide(TreeEntry entry, @Nullable TreeFile old) throws IOException {
+    return keeps.decide(Metadata.of(entry.file()), old == null ? null : Metadata.of(old));
   }
 
-  private long addFile(Path target, TreeEntry entry, boolean replaces, boolean replacesFile)
+  private void addDirectory(Path target, TreeEntry entry) throws IOException {
+    boolean exists = isDirectory(target);
+    if (keeps == Keeps.PRIVATE) {
+      createImplied(target);
+      return;
+    }
+    LocalFile old = exists ? find(target) : null;
+    Metadata wanted = decide(entry, old);
+    // The caller can fill it, and no file in it is ever open to more users than at the end.
+    int open = wanted.permissions() | 0700;
+    if (old == null) {
+      files.createDirectories(target, PendingFiles.permissions(open));
+    } else if (!keeps.keepsOwners()) {
+      open |= old.attributes().getMode() & Modes.SET_GROUP_ID;
+    }
+    try {
+      if (wanted.hasOwner()) {
+        var _ = FileAccess.grant(target, wanted.withPermissions(open), calls);
+      }
+    } catch (FileSystemException _) {
+      // It may take files nonetheless. Finishing it fails again, and reports that.
+    }
+    ByteString.Output record = ByteString.newOutput();
+    DirectoryEntry.newBuilder()
+        .setName(TreeEntry.bytes(entry.path()))
+        .setAttributes(wanted.attributes())
+        .build()
+        .writeDelimitedTo(record);
+    XattrList.newBuilder().addAllXattrs(wanted.xattrs()).build().writeTo(record);
+    directories.put(DiskMap.bytes(directories.size()), record.toByteString());
+  }
+
+  private long addFile(
+      Path target, TreeEntry entry, Metadata wanted, boolean replaces, boolean exists)
       throws IOException {
     AtomicLong written = new AtomicLong();
-    // As with cp, a file that is overwritten keeps its permissions and its owner.
-    boolean inherits = replacesFile && keeps != Keeps.EVERYTHING;
+    boolean isAsAnyNewFile = keeps == Keeps.DATA && !wanted.hasOwner();
     files.putFile(
         target,
         replaces,
-        /* isPrivate= */ inherits || keeps != Keeps.DATA,
+        /* isPrivate= */ !isAsAnyNewFile,
         out -> {
           long size =
               entry
                   .file()
                   .copyTo((offset, bytes) -> {
-                    write(out, offset, bytes.asReadOnlyByteBuffer());
+                    write(out, offset, bytes);
                     listener.copied(bytes.size());
                     written.addAndGet(bytes.size());
                   });
           if (written.get() < size && out.size() < size) {
-            write(out, size - 1, ByteBuffer.allocate(1));
+            write(out, size - 1, ByteString.copyFrom(new byte[1]));
           }
-          if (replacesFile && !PendingFiles.isLocal(target)) {
+          if (exists && !PendingFiles.isLocal(target)) {
             // A volume must have accepted the data before the old file goes.
             out.force(true);
           }
         },
         part -> {
-          if (inherits && keeps != Keeps.OWNERS) {
-            setOwner(part, number(target, "unix:uid"), number(target, "unix:gid"));
-          }
-          Attributes.Builder wanted = entry.attributes().toBuilder();
-          if (inherits) {
-            wanted.setMode(Modes.REGULAR | (number(target, "unix:mode") & 0777));
-          }
-          if (keeps != Keeps.DATA) {
-            setAttributes(part, entry.path(), wanted.build());
-          } else if (inherits) {
-            Files.setAttribute(part, "unix:mode", wanted.getMode() & 0777);
+          if (!isAsAnyNewFile) {
+            setAttributes(part, entry.path(), wanted);
           }
         });
     return written.get();
   }
 
-  private int number(Path file, String attribute) throws IOException {
-    return (Integer) Files.getAttribute(files.current(file), attribute, NOFOLLOW_LINKS);
-  }
-
-  private static void write(FileChannel channel, long offset, ByteBuffer bytes) throws IOException {
-    for (long at = offset; bytes.hasRemaining(); ) {
-      at += channel.write(bytes, at);
-    }
-  }
-
-  private void setAttributes(Path path, String name, Attributes source) throws IOException {
-    boolean isLink = Modes.type(source) == Modes.SYMBOLIC_LINK;
-    boolean isRestore = keeps == Keeps.EVERYTHING;
-    if (isRestore && source.getXattrBytes() > 0) {
-      listener.warn("extended attributes and ACLs are restored only into a volume", name);
-    }
-    if (isRestore || !isLink) {
-      Files.getFileAttributeView(path, BasicFileAttributeView.class, NOFOLLOW_LINKS)
-          .setTimes(
-              FileTime.from(source.getModifyTimeNanos(), TimeUnit.NANOSECONDS),
-              isRestore ? FileTime.from(source.getAccessTimeNanos(), TimeUnit.NANOSECONDS) : null,
-              null);
-    }
-    int mode =
-        source.getMode() & (isRestore || Modes.isDirectory(source) ? Modes.PERMISSION_BITS : 0777);
-    try {
-      if (isRestore || keeps == Keeps.OWNERS) {
-        setOwner(path, source.getUid(), source.getGid());
+  private static void write(FileChannel channel, long offset, ByteString bytes) throws IOException {
+    long at = offset;
+    for (ByteBuffer piece : bytes.asReadOnlyByteBufferList()) {
+      while (piece.hasRemaining()) {
+        at += channel.write(piece, at);
       }
-    } catch (FileSystemException e) {
-      if (!isRestore) {
-        throw e;
-      }
-      listener.warn("owners are not restored (" + FileErrors.reason(e) + ")", name);
-      mode &= ~SET_ID_BITS;
-    }
-    if (!isLink) {
-      Files.setAttribute(path, "unix:mode", mode, NOFOLLOW_LINKS);
     }
   }
 
-  private static void setOwner(Path path, int uid, int gid) throws IOException {
-    Files.setAttribute(path, "unix:uid", uid, NOFOLLOW_LINKS);
-    Files.setAttribute(path, "unix:gid", gid, NOFOLLOW_LINKS);
+  private void setAttributes(Path file, String path, Metadata wanted) throws IOException {
+    if (keeps != Keeps.DATA) {
+      setTimes(file, path, wanted.attributes());
+    }
+    FileAccess.Shortfall shortfall = FileAccess.grant(file, wanted, calls);
+    FileSystemException ofOwner = shortfall.ofOwner();
+    if (ofOwner != null && !keeps.warnsOfOwners()) {
+      throw ofOwner;
+    }
+    if (ofOwner != null) {
+      listener.warn("owners are not kept (" + FileErrors.reason(ofOwner) + ")", path);
+    }
+    if (shortfall.lacksAcl()) {
+      listener.warn("ACLs are not kept, and the users that they name lose their access", path);
+    }
+    if (!wanted.otherXattrs().isEmpty()) {
+      listener.warn("extended attributes are restored only into a volume", path);
+    }
+    if (Modes.isRegular(wanted.attributes()) && checkedModes < CHECKED_MODES) {
+      checkedModes++;
+      if ((((Integer) Files.getAttribute(file, "unix:mode", NOFOLLOW_LINKS)
+                  ^ shortfall.permissions())
+              & 0777)
+          != 0) {
+        listener.warn(
+            "the target does not keep permissions, so others may be able to read the files", path);
+      }
+    }
+  }
+
+  private void setTimes(Path file, String path, Attributes wanted) throws IOException {
+    long nanos = wanted.getModifyTimeNanos();
+    calls.setTimes(file, nanos, wanted.getAccessTimeNanos());
+    if (nanos < SAFE_FROM_NANOS || nanos > SAFE_TO_NANOS) {
+      Instant time = Instant.EPOCH.plusNanos(nanos);
+      Instant stored = Files.getLastModifiedTime(file, NOFOLLOW_LINKS).toInstant();
+      if (Duration.between(time, stored).abs().compareTo(COARSEST_STEP) > 0) {
+        listener.failed(
+            path, "it is copied without its time, " + time + ", which the target cannot store");
+      }
+    }
+  }
+
+  private void failToName(Path target, IOException failure) throws IOException {
+    if (FileErrors.hitsAllFiles(failure)) {
+      throw failure;
+    }
+    listener.failed(
+        "./" + RawPaths.bytesOf(root.relativize(target)).toString(ISO_8859_1),
+        FileErrors.reason(failure));
   }
 
   /** Directories get their times and modes last, and the deepest first. */
   @Override
   public void finish() throws IOException {
     files.publish();
-    for (long number = created.size() - 1; number >= 0; number--) {
-      DirectoryEntry record =
-          DirectoryEntry.parseFrom(requireNonNull(created.get(DiskMap.bytes(number))));
-      String path = record.getName().toString(ISO_8859_1);
-      files.change(
-          locate(path), directory -> setAttributes(directory, path, record.getAttributes()));
+    for (long number = directories.size() - 1; number >= 0; number--) {
+      InputStream record = requireNonNull(directories.get(DiskMap.bytes(number))).newInput();
+      DirectoryEntry entry = DirectoryEntry.parseDelimitedFrom(record);
+      Metadata wanted =
+          new Metadata(entry.getAttributes(), XattrList.parseFrom(record).getXattrsList());
+      String path = entry.getName().toString(ISO_8859_1);
+      try {
+        files.change(locate(path), directory -> setAttributes(directory, path, wanted));
+      } catch (FileSystemException e) {
+        if (FileErrors.hitsAllFiles(e)) {
+          throw e;
+        }
+        listener.failed(path, "cannot set the directory's attributes: " + FileErrors.reason(e));
+      }
     }
     files.commit();
+    if (!markers.isEmpty()) {
+      for (Path marker : markers.values()) {
+        files.delete(marker);
+      }
+      files.commit();
+    }
   }
 
   @Override
   public void close() throws IOException {
-    try (DiskMap _ = created) {
+    try (directories;
+        names) {
       files.close();
     }
   }

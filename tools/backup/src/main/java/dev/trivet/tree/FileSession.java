@@ -25,6 +25,7 @@ import dev.trivet.proto.api.WriteExtentResponse;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Xattr;
+import dev.trivet.proto.log.LeaseTerms;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
@@ -54,20 +55,6 @@ public final class FileSession implements AutoCloseable {
     this.calls = session.calls();
   }
 
-  /** Returns whether the volume was created. */
-  public static boolean createVolumeIfAbsent(TrivetClient client, String volume) {
-    try {
-      var _ = client.volumes().get(volume);
-      return false;
-    } catch (TrivetException e) {
-      if (e.code() != ErrorCode.VOLUME_NOT_FOUND) {
-        throw e;
-      }
-    }
-    var _ = client.volumes().create(volume, 0, /* ifAbsent= */ false);
-    return true;
-  }
-
   /**
    * Opens an exclusive session.
    *
@@ -77,23 +64,44 @@ public final class FileSession implements AutoCloseable {
     return open(client.channel(), volume, purpose);
   }
 
+  /** As {@link #open}, with a lease that frees the volume soon after this process is killed. */
+  static FileSession openWithLease(
+      TrivetClient client, String volume, String purpose, Duration lease) {
+    return open(
+        client.channel(),
+        request(volume, purpose).setLease(LeaseTerms.newBuilder().setMillis(lease.toMillis())));
+  }
+
   /**
    * Opens one instant of a volume, which may be mounted, or a snapshot.
    *
    * @param source VOLUME or VOLUME@SNAPSHOT
+   * @param flushes whether the volume's mounts first commit what they have buffered, which may take
+   *     two seconds
    */
-  public static FileSession openForReading(TrivetClient client, String source, String purpose) {
+  public static FileSession openForReading(
+      TrivetClient client, String source, String purpose, boolean flushes) {
     // Unlike a session's calls, this fails within the client's timeout if no node responds.
     var _ = client.cluster().requireSupported();
-    return open(client, source.contains("@") ? source : source + "@now", purpose);
+    return open(
+        client.channel(),
+        request(source.contains("@") ? source : source + "@now", purpose).setFlushes(flushes));
   }
 
   static FileSession open(Channel channel, String volume, String purpose) {
-    String holder = purpose + ", process " + ProcessHandle.current().pid();
-    OpenSessionRequest request = SessionGrant.request(volume, holder, TTL).build();
+    return open(channel, request(volume, purpose));
+  }
+
+  private static OpenSessionRequest.Builder request(String volume, String purpose) {
+    return SessionGrant.request(
+        volume, purpose + ", process " + ProcessHandle.current().pid(), TTL);
+  }
+
+  private static FileSession open(Channel channel, OpenSessionRequest.Builder request) {
     SessionGrant grant;
     try {
-      grant = SessionGrant.open(channel, request, SessionRetries.PATIENCE, System::nanoTime);
+      grant =
+          SessionGrant.open(channel, request.build(), SessionRetries.PATIENCE, System::nanoTime);
     } catch (TrivetException e) {
       // No file has changed, and a session that was opened nonetheless expires.
       throw e.code().effect() == Effect.UNKNOWN

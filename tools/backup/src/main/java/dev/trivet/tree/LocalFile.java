@@ -6,9 +6,13 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.trivet.files.posix.PosixAcl;
+import dev.trivet.localio.PathCalls;
+import dev.trivet.localio.PendingFiles;
 import dev.trivet.localio.RawPaths;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
+import dev.trivet.proto.files.Xattr;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryStream;
@@ -16,13 +20,19 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A local file or directory. Java shows neither holes nor ACLs, and hard links are ignored. */
-public record LocalFile(Path path, ByteString name, Attributes attributes) implements TreeFile {
+/**
+ * A file or directory of a {@code java.nio} file system. Its holes and hard links are ignored, and
+ * of its extended attributes only the ACLs are read.
+ */
+public record LocalFile(Path path, ByteString name, Attributes attributes, PathCalls calls)
+    implements TreeFile {
   private static final String ATTRIBUTES = "unix:mode,uid,gid,size,lastModifiedTime,lastAccessTime";
 
   /** A path that the user has named. A link is followed, and a pipe or device is read as a file. */
@@ -31,7 +41,42 @@ public record LocalFile(Path path, ByteString name, Attributes attributes) imple
     if (!Modes.isDirectory(found.build())) {
       found.setMode(Modes.REGULAR | (found.getMode() & Modes.PERMISSION_BITS));
     }
-    return new LocalFile(path, ByteString.EMPTY, found.build());
+    return new LocalFile(path, ByteString.EMPTY, found.build(), PathCalls.LOCAL);
+  }
+
+  /** An entry of a directory. A link is not followed. */
+  static LocalFile entry(Path file, PathCalls calls) throws IOException {
+    Attributes.Builder found = attributesOf(file, NOFOLLOW_LINKS);
+    if (!PendingFiles.isLocal(file)) {
+      return new LocalFile(file, ByteString.EMPTY, found.build(), calls);
+    }
+    if ((found.getMode() & Modes.TYPE_BITS) == Modes.SYMBOLIC_LINK) {
+      found.setSymlinkTarget(RawPaths.bytesOf(Files.readSymbolicLink(file)));
+    }
+    Path name = file.getFileName();
+    return new LocalFile(
+        file, name == null ? ByteString.EMPTY : RawPaths.bytesOf(name), found.build(), calls);
+  }
+
+  @Override
+  public boolean hasExactTime() {
+    return attributes.getModifyTimeNanos() != Long.MAX_VALUE
+        && attributes.getModifyTimeNanos() != Long.MIN_VALUE;
+  }
+
+  @Override
+  public List<Xattr> xattrs() throws IOException {
+    List<Xattr> acls = new ArrayList<>();
+    for (ByteString acl :
+        Modes.isDirectory(attributes)
+            ? Metadata.ACLS
+            : Modes.isRegular(attributes) ? List.of(PosixAcl.ACCESS) : List.<ByteString>of()) {
+      ByteString value = calls.xattr(path, acl);
+      if (value != null) {
+        acls.add(Xattr.newBuilder().setName(acl).setValue(value).build());
+      }
+    }
+    return acls;
   }
 
   private static Attributes.Builder attributesOf(Path path, LinkOption... options)
@@ -58,16 +103,7 @@ public record LocalFile(Path path, ByteString name, Attributes attributes) imple
     return new Listing() {
       @Override
       public @Nullable TreeFile next() throws IOException {
-        if (!paths.hasNext()) {
-          return null;
-        }
-        Path file = paths.next();
-        Attributes.Builder found = attributesOf(file, NOFOLLOW_LINKS);
-        if ((found.getMode() & Modes.TYPE_BITS) == Modes.SYMBOLIC_LINK) {
-          found.setSymlinkTarget(RawPaths.bytesOf(Files.readSymbolicLink(file)));
-        }
-        return new LocalFile(
-            file, RawPaths.bytesOf(requireNonNull(file.getFileName())), found.build());
+        return paths.hasNext() ? entry(paths.next(), calls) : null;
       }
 
       @Override

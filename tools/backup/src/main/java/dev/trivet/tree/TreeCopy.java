@@ -39,11 +39,11 @@ public final class TreeCopy {
                 first == null
                     ? entry
                     : new TreeEntry(entry.path(), entry.file(), first.toString(ISO_8859_1)));
-        if (bytes == TreeTarget.LEFT_OUT) {
-          continue;
-        }
-        if (isLinked && first == null) {
+        if (isLinked && first == null && bytes != TreeTarget.LEFT_OUT) {
           firstPaths.put(inode, TreeEntry.bytes(entry.path()));
+        }
+        if (bytes < 0) {
+          continue;
         }
         entries++;
         files += entry.isDirectory() ? 0 : 1;

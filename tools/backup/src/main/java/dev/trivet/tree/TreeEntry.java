@@ -44,6 +44,26 @@ public record TreeEntry(String path, TreeFile file, String hardLink) {
     return hardLink.isEmpty() && type() == Modes.DIRECTORY;
   }
 
+  /** Whether it is a device, a FIFO or a socket. */
+  public boolean isSpecial() {
+    return type() != Modes.REGULAR && type() != Modes.DIRECTORY && type() != Modes.SYMBOLIC_LINK;
+  }
+
+  /** A copy never replaces a directory with a file, or the reverse. */
+  public static void requireSameKind(String shownPath, boolean wasDirectory, boolean isDirectory) {
+    if (wasDirectory != isDirectory) {
+      throw isDirectory
+          ? ErrorCode.NOT_A_DIRECTORY.exception(
+              "cannot replace "
+                  + PrintedNames.printable(shownPath)
+                  + ", a file or symbolic link in the target, with a directory")
+          : ErrorCode.IS_A_DIRECTORY.exception(
+              "cannot replace "
+                  + PrintedNames.printable(shownPath)
+                  + ", a directory in the target, with a file");
+    }
+  }
+
   public boolean isRoot() {
     return path.equals(ROOT);
   }
@@ -59,6 +79,12 @@ public record TreeEntry(String path, TreeFile file, String hardLink) {
 
   public static ByteString bytes(String path) {
     return ByteString.copyFrom(path, ISO_8859_1);
+  }
+
+  /** A path from the tree's root, as commands print and accept it. */
+  public static String printed(String path) {
+    return PrintedNames.printable(
+        PrintedNames.asText(bytes(path.equals(ROOT) ? "/" : path.substring(1))));
   }
 
   /** A path as it is shown in messages. */

@@ -6,6 +6,7 @@ import dev.trivet.proto.files.Xattr;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A file of any type, or a directory, in the source of a copy. */
@@ -27,6 +28,26 @@ public interface TreeFile {
     default void close() throws IOException {}
   }
 
+  /** A file that is not in a source, with the present time. */
+  static TreeFile empty(int mode) {
+    long now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+    return new TreeFile() {
+      @Override
+      public Attributes attributes() {
+        return Attributes.newBuilder()
+            .setMode(mode)
+            .setModifyTimeNanos(now)
+            .setAccessTimeNanos(now)
+            .build();
+      }
+
+      @Override
+      public ByteString read(long offset, int length) {
+        return ByteString.EMPTY;
+      }
+    };
+  }
+
   /** The name in its directory; empty if it has none. */
   default ByteString name() {
     return ByteString.EMPTY;
@@ -35,7 +56,12 @@ public interface TreeFile {
   /** The inode and the link count identify hard links. They are 0 if the source lacks them. */
   Attributes attributes();
 
-  default List<Xattr> xattrs() {
+  /** False if its modification time is the nearest that the attributes can hold. */
+  default boolean hasExactTime() {
+    return true;
+  }
+
+  default List<Xattr> xattrs() throws IOException {
     return List.of();
   }
 

@@ -70,7 +70,7 @@ public final class VolumeMirror implements TreeTarget, AutoCloseable {
         && volume.typeAt(to) != Modes.DIRECTORY) {
       var _ = paths.add(TreeEntry.bytes(to));
       volume.link(parent, TreeEntry.nameOf(to), requireNonNull(volume.find(from)));
-      remove(from);
+      volume.remove(from);
     }
   }
 
@@ -79,15 +79,8 @@ public final class VolumeMirror implements TreeTarget, AutoCloseable {
     for (DiskMap.Entry entry : paths) {
       String path = entry.key().toString(ISO_8859_1);
       if (!path.equals(TreeEntry.ROOT) && !exists.test(path)) {
-        remove(path);
+        volume.remove(path);
       }
-    }
-  }
-
-  private void remove(String path) {
-    Attributes parent = parentOf(path);
-    if (parent != null) {
-      volume.remove(parent, TreeEntry.nameOf(path));
     }
   }
 
@@ -98,7 +91,7 @@ public final class VolumeMirror implements TreeTarget, AutoCloseable {
     Attributes linked = entry.hardLink().isEmpty() ? null : volume.find(entry.hardLink());
     if (parent == null || (linked == null && !entry.hardLink().isEmpty())) {
       // That vanished while the tree was read. A later version has what is there then.
-      remove(entry.path());
+      volume.remove(entry.path());
       return LEFT_OUT;
     }
     var _ = paths.add(TreeEntry.bytes(entry.path()));
@@ -112,7 +105,7 @@ public final class VolumeMirror implements TreeTarget, AutoCloseable {
     long oldSize = 0;
     if (file != null && canBecome(file, entry)) {
       oldSize = file.getSizeBytes();
-      replaceXattrs(file, xattrs);
+      volume.replaceXattrs(file, xattrs);
     } else {
       volume.remove(parent, name);
       file = volume.make(parent, name, entry.attributes(), xattrs);
@@ -133,20 +126,6 @@ public final class VolumeMirror implements TreeTarget, AutoCloseable {
             || (entry.type() == Modes.REGULAR
                 && old.getSizeBytes() <= MAX_UPDATED_BYTES
                 && !updated.contains(DiskMap.bytes(old.getInode()))));
-  }
-
-  private void replaceXattrs(Attributes old, List<Xattr> wanted) {
-    List<Xattr> present = old.getXattrBytes() == 0 ? List.of() : session.xattrs(old.getInode());
-    for (Xattr xattr : present) {
-      if (wanted.stream().noneMatch(each -> each.getName().equals(xattr.getName()))) {
-        volume.setXattr(old, xattr.getName(), null);
-      }
-    }
-    for (Xattr xattr : wanted) {
-      if (!present.contains(xattr)) {
-        volume.setXattr(old, xattr.getName(), xattr.getValue());
-      }
-    }
   }
 
   /** Ends a version, and reads back what it has changed. */

@@ -21,7 +21,7 @@ import dev.trivet.proto.files.SetXattr;
 import dev.trivet.proto.files.Xattr;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,7 +79,61 @@ public final class VolumeWriter implements TreeTarget.Browsable {
   }
 
   @Override
-  public int typeAt(String path) {
+  public @Nullable TreeFile fileAt(String path) {
+    Attributes found = find(path);
+    return found == null
+        ? null
+        : new TreeFile() {
+          @Override
+          public Attributes attributes() {
+            return found;
+          }
+
+          @Override
+          public List<Xattr> xattrs() {
+            return xattrsOf(found);
+          }
+
+          @Override
+          public ByteString read(long offset, int length) {
+            batch.flush();
+            return session.read(found.getInode(), offset, length);
+          }
+        };
+  }
+
+  private List<Xattr> xattrsOf(Attributes file) {
+    if (file.getXattrBytes() == 0) {
+      return List.of();
+    }
+    batch.flush();
+    return session.xattrs(file.getInode());
+  }
+
+  /**
+   * A new directory gets all its attributes at once. One that still has its source's time keeps
+   * that.
+   */
+  @Override
+  public void addParent(TreeEntry directory) throws IOException {
+    Attributes old = find(directory.path());
+    if (old == null) {
+      var _ = add(directory);
+    } else if (old.getModifyTimeNanos() == directory.attributes().getModifyTimeNanos()) {
+      var _ = dated.add(DiskMap.bytes(old.getInode()));
+    }
+  }
+
+  /** Removes a path with all that is below it, if it exists. */
+  void remove(String path) {
+    Attributes parent = directory(TreeEntry.parentOf(path), null);
+    if (parent != null) {
+      remove(parent, TreeEntry.nameOf(path));
+    }
+  }
+
+  /** The type bits of the file at a path; 0 if there is none. */
+  int typeAt(String path) {
     Attributes found = find(path);
     return found == null ? 0 : Modes.type(found);
   }
@@ -173,8 +227,9 @@ public final class VolumeWriter implements TreeTarget.Browsable {
     Attributes old = entry.isRoot() ? parent : find(parent, name);
     if (old != null && Modes.isDirectory(old)) {
       if (entry.isDirectory()) {
-        entry.file().xattrs().forEach(xattr -> setXattr(old, xattr.getName(), xattr.getValue()));
-        setAttributes(old, entry.attributes(), entry.file().xattrs());
+        List<Xattr> xattrs = entry.file().xattrs();
+        replaceXattrs(old, xattrs);
+        setAttributes(old, entry.attributes(), xattrs);
         return 0;
       }
       if (!namesIn(old).isEmpty()) {
@@ -188,31 +243,54 @@ public final class VolumeWriter implements TreeTarget.Browsable {
     return create(parent, name, entry.file());
   }
 
-  /** Any other regular file has no name at first, so it goes with the session after a failure. */
   private long create(Attributes parent, ByteString name, TreeFile file) throws IOException {
-    Attributes source = file.attributes();
     List<Xattr> xattrs = file.xattrs();
-    long size = Modes.isRegular(source) ? source.getSizeBytes() : 0;
-    if (size == 0
-        || (size <= SMALL_FILE_BYTES && file.data().equals(List.of(new Range(0, size))))) {
-      ByteString content = size == 0 ? ByteString.EMPTY : file.read(0, (int) size);
-      batch.beginGroup(4, content.size());
+    NewContent content =
+        new NewContent(() -> make(parent, ByteString.EMPTY, file.attributes(), xattrs));
+    Attributes source =
+        Modes.isRegular(file.attributes())
+            ? file.attributes().toBuilder().setSizeBytes(file.copyTo(content)).build()
+            : file.attributes();
+    if (content.unnamed == null) {
+      batch.beginGroup(4, content.small.size());
       remove(parent, name);
       Attributes made = make(parent, name, source, xattrs);
-      batch.write(made.getInode(), 0, content);
+      batch.write(made.getInode(), 0, content.small);
       setAttributes(made, source, xattrs);
-      return size;
+    } else {
+      setAttributes(content.unnamed, source, xattrs);
+      link(parent, name, content.unnamed);
     }
-    Attributes made = make(parent, ByteString.EMPTY, source, xattrs);
-    AtomicLong written = new AtomicLong();
-    long length =
-        file.copyTo((offset, bytes) -> {
-          batch.write(made.getInode(), offset, bytes);
-          written.addAndGet(bytes.size());
-        });
-    setAttributes(made, source.toBuilder().setSizeBytes(length).build(), xattrs);
-    link(parent, name, made);
-    return written.get();
+    return content.bytes;
+  }
+
+  /**
+   * Collects a small file. Any other has no name at first, so it goes with the session after a
+   * failure.
+   */
+  private final class NewContent implements TreeFile.Sink {
+    private final Supplier<Attributes> makeUnnamed;
+    ByteString small = ByteString.EMPTY;
+    @Nullable Attributes unnamed;
+    long bytes;
+
+    NewContent(Supplier<Attributes> makeUnnamed) {
+      this.makeUnnamed = makeUnnamed;
+    }
+
+    @Override
+    public void accept(long offset, ByteString piece) {
+      bytes += piece.size();
+      if (unnamed == null && offset == small.size() && bytes <= SMALL_FILE_BYTES) {
+        small = small.concat(piece);
+        return;
+      }
+      if (unnamed == null) {
+        unnamed = makeUnnamed.get();
+        batch.write(unnamed.getInode(), 0, small);
+      }
+      batch.write(unnamed.getInode(), offset, piece);
+    }
   }
 
   /** Creates an empty inode under a free name, or without one if that is empty. */
@@ -295,8 +373,22 @@ public final class VolumeWriter implements TreeTarget.Browsable {
     return session.list(directory.getInode(), ByteString.EMPTY, 0).getEntriesList();
   }
 
+  void replaceXattrs(Attributes old, List<Xattr> wanted) {
+    List<Xattr> present = xattrsOf(old);
+    for (Xattr xattr : present) {
+      if (wanted.stream().noneMatch(each -> each.getName().equals(xattr.getName()))) {
+        setXattr(old, xattr.getName(), null);
+      }
+    }
+    for (Xattr xattr : wanted) {
+      if (!present.contains(xattr)) {
+        setXattr(old, xattr.getName(), xattr.getValue());
+      }
+    }
+  }
+
   /** Removes the attribute if the value is null. */
-  void setXattr(Attributes file, ByteString name, @Nullable ByteString value) {
+  private void setXattr(Attributes file, ByteString name, @Nullable ByteString value) {
     SetXattr.Builder set = SetXattr.newBuilder().setInode(file.getInode()).setName(name);
     batch.add(Operation.newBuilder().setSetXattr(value == null ? set : set.setValue(value)));
   }

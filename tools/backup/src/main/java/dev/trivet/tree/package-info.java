@@ -4,9 +4,10 @@
  * dev.trivet.tree.TreeTarget}.
  *
  * <p>Volumes, snapshots, local directories and backups are {@link dev.trivet.tree.TreeFile}s, and
- * share one walk. The targets here are a volume and a directory; tar is in {@code
- * dev.trivet.archive}. No target follows a symbolic link in a tree, and no part needs more heap for
- * more files. One thread drives a copy, and requests to the cluster overlap on virtual threads.
+ * share one walk. {@link dev.trivet.tree.Keeps} decides what a copy takes from its source. The
+ * targets here are a volume and a directory; tar is in {@code dev.trivet.archive}. No target
+ * follows a symbolic link in a tree, and no part needs more heap for more files. One thread drives
+ * a copy, and requests to the cluster overlap on virtual threads.
  */
 @NullMarked
 package dev.trivet.tree;

@@ -14,7 +14,6 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeysGrpc;
 import dev.trivet.proto.accesskeys.ListAccessKeysRequest;
-import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import dev.trivet.proto.backup.BackupPart;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupsGrpc;
@@ -93,15 +92,18 @@ public final class BackupCalls {
   }
 
   public int countUnusableAccessKeys() {
-    ListAccessKeysResponse listed =
-        retrying(() ->
-            AccessKeysGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(CALL_LIMIT)
-                .list(ListAccessKeysRequest.getDefaultInstance()));
     return (int)
-        listed.getKeysList().stream()
+        accessKeys().stream()
             .filter(key -> key.getStatus() == AccessKey.Status.WRONG_SECRET)
             .count();
+  }
+
+  public List<AccessKey> accessKeys() {
+    return retrying(() ->
+            AccessKeysGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(CALL_LIMIT)
+                .list(ListAccessKeysRequest.getDefaultInstance()))
+        .getKeysList();
   }
 
   /**

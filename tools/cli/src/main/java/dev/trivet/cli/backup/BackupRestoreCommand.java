@@ -10,6 +10,7 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.ExcludeOption;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.ByteSize;
@@ -59,6 +60,7 @@ final class BackupRestoreCommand extends ClientAction {
   private boolean isCancel;
 
   @Mixin private final PathOptions files = new PathOptions();
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
   @Mixin private final RevisionBump bump = new RevisionBump();
 
   @Override
@@ -66,6 +68,10 @@ final class BackupRestoreCommand extends ClientAction {
     RestoreTransfer.Target target = target();
     boolean hasPaths = !files.paths().isEmpty();
     files.requireSuitable(target.kind());
+    if (!hasPaths && excludes.isGiven()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--exclude needs --path or --to; '--path /' is all files of the volume");
+    }
     if (hasPaths && isCancel) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "a restore of paths reserves nothing, so there is nothing to --cancel");
@@ -83,7 +89,9 @@ final class BackupRestoreCommand extends ClientAction {
       RestoreReport report;
       try (ProgressBar progress = new ProgressBar(output)) {
         repository = Repository.open(storage, repo.options(progress));
-        report = hasPaths ? restorePaths(repository, target) : restore(repository, target);
+        try (var _ = repository.lockForReading()) {
+          report = hasPaths ? restorePaths(repository, target) : restore(repository, target);
+        }
       }
       if (report == null) {
         output.done("the restore is cancelled");
@@ -100,6 +108,7 @@ final class BackupRestoreCommand extends ClientAction {
       }
       RestoreLosses.requireNoDamage(report, output::hint);
       requireComplete(report, repository);
+      RestoreLosses.requireNoFailure(report);
     }
   }
 
@@ -170,7 +179,8 @@ final class BackupRestoreCommand extends ClientAction {
 
   private RestoreReport restoreFiles(Repository repository, RestoreTransfer.Target target) {
     try (PathRestore restore =
-        new PathRestore(repository, target.sourceName(), files.paths(), files.existing())) {
+        new PathRestore(repository, target.sourceName(), files.namedPaths(), files.existing())
+            .without(excludes.ofTreePaths())) {
       Path directory = files.directory();
       if (directory != null) {
         return restore.intoDirectory(
@@ -189,7 +199,8 @@ final class BackupRestoreCommand extends ClientAction {
     BackupSummary backup =
         BackupFinder.ofOptionalCluster(repository, connection, id).toExport(id, target);
     try (LocalExport export =
-        new LocalExport(repository, backup, requireNonNull(files.directory()), files.existing())) {
+        new LocalExport(repository, backup, requireNonNull(files.directory()), files.existing())
+            .without(excludes.ofTreePaths())) {
       return bucket == null ? export.keys() : export.blobs(target.sourceName(), files.paths());
     }
   }

@@ -47,6 +47,11 @@ final class PathOptions implements CommandScoped {
     return directory == null ? List.of() : List.of("/");
   }
 
+  /** Those of {@link #paths} that the user has given. */
+  List<String> namedPaths() {
+    return paths == null ? List.of() : paths;
+  }
+
   /** Throws INVALID_ARGUMENT unless the options suit what is restored. */
   void requireSuitable(Section.Kind kind) {
     boolean hasPaths = paths != null && !paths.isEmpty();

@@ -49,7 +49,7 @@ public final class ServiceBackups implements Backups {
     BackupSummary backup =
         finder.with(
             id,
-            names.isEmpty() ? "stacks" : "the definition of " + String.join(" and ", names),
+            names.isEmpty() ? "stacks" : "definition of " + String.join(" and ", names),
             each -> each.getServices() > 0 && hasAll(swarmOf(each), names));
     return new Stacks(backup.getId(), swarmOf(backup), volumesOf(backup).keySet());
   }
@@ -189,6 +189,7 @@ public final class ServiceBackups implements Backups {
                   .formatted(ofPaths.getBackupId())),
           "restore that from an earlier backup, or replace it");
     }
+    RestoreLosses.requireNoFailure(ofPaths);
   }
 
   private PathRestore pathRestore(String volume, List<String> paths) {

@@ -1,42 +1,28 @@
 package dev.trivet.cli.files;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
 import com.google.common.base.Splitter;
 import dev.trivet.localio.PendingFiles;
+import dev.trivet.nio.internal.vfs.NameCodec;
+import dev.trivet.tree.PrintedNames;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
-import java.util.HexFormat;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** Writes the bytes of a name that cannot be printed as {@code \xHH}, and reads such names. */
+/** {@link PrintedNames} for the names of the {@code java.nio} provider. */
 final class FileNames {
-  /** The provider shows a byte that is not UTF-8 as this character plus the byte. */
-  private static final int RAW_BYTES = 0xdc00;
-
-  private static final Pattern NOT_UTF_8 = Pattern.compile("[\\x{dc80}-\\x{dcff}]");
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
-  private static final Pattern ESCAPE =
-      Pattern.compile("\\\\x(?!00)([0189a-fA-F]\\p{XDigit}|7[fF])");
 
   private FileNames() {}
 
   /** For formats that can hold any text. */
   static String asText(String name) {
-    return NOT_UTF_8.matcher(name).replaceAll(raw -> escape((byte) raw.group().charAt(0)));
+    return PrintedNames.asText(NameCodec.encode(name));
   }
 
   /** A name must not control the terminal. */
   static String printable(String name) {
-    return CONTROL.matcher(asText(name)).replaceAll(each -> escape(each.group().getBytes(UTF_8)));
-  }
-
-  private static String escape(byte... bytes) {
-    return Matcher.quoteReplacement(
-        HexFormat.of().withUpperCase().withPrefix("\\x").formatHex(bytes));
+    return PrintedNames.printable(asText(name));
   }
 
   /** Each name is taken literally, unless only the name that its escapes stand for exists. */
@@ -52,12 +38,7 @@ final class FileNames {
   }
 
   static String unescaped(String name) {
-    return ESCAPE.matcher(name).replaceAll(each -> raw(each.group(1)));
-  }
-
-  private static String raw(String hex) {
-    int value = HexFormat.fromHexDigits(hex);
-    return Character.toString(value < 0x80 ? value : RAW_BYTES + value);
+    return NameCodec.decode(PrintedNames.unescaped(NameCodec.encode(name)));
   }
 
   private static boolean exists(Path path) throws IOException {

@@ -3,22 +3,26 @@ package dev.trivet.cli.files;
 import com.google.protobuf.ByteString;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.ExcludeOption;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
 import dev.trivet.localio.PendingFiles;
-import dev.trivet.localio.RawPaths;
-import dev.trivet.nio.internal.VolumeProvider;
-import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.cli.TransferSummary;
 import dev.trivet.proto.files.Attributes;
-import dev.trivet.tree.DirectoryWriter;
+import dev.trivet.tree.CopyListener;
+import dev.trivet.tree.Keeps;
 import dev.trivet.tree.LocalFile;
+import dev.trivet.tree.PrintedNames;
+import dev.trivet.tree.TolerantTarget;
 import dev.trivet.tree.TreeCopy;
 import dev.trivet.tree.TreeEntry;
 import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeSource;
+import dev.trivet.tree.TreeTarget;
 import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +35,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,7 +46,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "The source may be mounted. A target volume must be shared or not mounted.",
       "With --repo, SNAPSHOT may be a backup's ID, which is read without a cluster.",
-      "Each file appears only when it is complete. -o value prints the number of entries.",
+      "Each file appears only when it is complete. Run the command again after an interruption.",
+      "Exits with 7 if it has listed entries that it could not copy. -o value prints the number of entries.",
       "Example: trivet volume files cp -r ./site/. data:/www"
     })
 final class FilesCpCommand extends ClientAction {
@@ -64,20 +68,32 @@ final class FilesCpCommand extends ClientAction {
       description = "Copy directories with all that they contain.")
   private boolean isRecursive;
 
-  @Option(names = "--same-owner", description = "Give each copy the user and group of its source.")
+  @Option(
+      names = "--same-owner",
+      description =
+          "Give each copy the user, group and ACL of its source, as from a snapshot or backup into a volume.")
   private boolean keepsOwners;
+
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
 
   private final TransferSummary.Builder copied = TransferSummary.newBuilder();
 
-  /** How many sockets, pipes and devices were left out. */
-  private long skipped;
+  /** Whether a socket, pipe or device was left out. */
+  private boolean hasSkipped;
 
-  /**
-   * What is copied to one place.
-   *
-   * @param path as it is shown in messages
-   */
-  private record Source(TreeFile file, String path, Path target) {}
+  private final Set<String> warned = new HashSet<>();
+
+  /** An argument, and what it names. */
+  private record Source(String argument, FoundFile found) {
+    /** Empty if it stands for what a directory contains, or for standard input. */
+    String name() {
+      return Set.of(".", "..").contains(found.name()) ? "" : found.name();
+    }
+
+    boolean isOfSnapshot() {
+      return FileAddress.isRemote(argument) && FileAddress.parse(argument).volume().contains("@");
+    }
+  }
 
   @Override
   protected void run() throws IOException {
@@ -100,11 +116,15 @@ final class FilesCpCommand extends ClientAction {
     try (ProgressBar progress = new ProgressBar(output)) {
       OpenVolumes.use(connection, backups, volumes -> copyAll(volumes, sources, target, progress));
     }
-    if (skipped > 0) {
+    if (copied.getFailed() > 0) {
       throw new CommandFailure(
           ErrorCode.CHECK_FAILED.exception(
-              "the copy lacks " + FilesCommand.entries(skipped) + "; all else is copied"),
-          "'trivet volume export' and 'trivet volume import' also copy pipes and devices");
+              "the copy lacks "
+                  + FilesCommand.entries(copied.getFailed())
+                  + " or their attributes, as listed; all else is copied"),
+          hasSkipped
+              ? "'trivet volume export' and 'trivet volume import' also copy pipes and devices"
+              : "remove the causes, or leave the entries out with --exclude");
     }
     TransferSummary summary = copied.build();
     output.result(
@@ -117,64 +137,90 @@ final class FilesCpCommand extends ClientAction {
             + " bytes");
   }
 
-  private void copyAll(
-      OpenVolumes volumes, List<String> sources, String named, ProgressBar progress)
+  private void copyAll(OpenVolumes volumes, List<String> paths, String named, ProgressBar progress)
       throws IOException {
-    Path target =
-        FileAddress.isRemote(named) ? volumes.forWriting(FileAddress.parse(named)) : Path.of(named);
-    PosixFileAttributes existing = PendingFiles.find(target);
-    boolean isInto =
-        named.endsWith("/") || sources.size() > 1 || (existing != null && existing.isDirectory());
-    if (isInto && existing != null && !existing.isDirectory()) {
-      throw ErrorCode.NOT_A_DIRECTORY.exception(named + " is not a directory");
-    }
-    if (existing != null && existing.isOther() && PendingFiles.isLocal(target)) {
-      FoundFile source = volumes.find(FileAddress.parse(sources.getFirst()), true);
-      try (OutputStream device = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
+    // First the sources: to open one, the cluster would wait for the target's session to flush.
+    List<Source> sources = findAll(volumes, paths, progress);
+    boolean isRemote = FileAddress.isRemote(named);
+    if (!isRemote && isDevice(Path.of(named)) && sources.size() == 1) {
+      FoundFile source = sources.getFirst().found();
+      try (OutputStream device = Files.newOutputStream(Path.of(named), StandardOpenOption.WRITE)) {
         source.writeTo(device);
       }
       copied.setCopied(1).setCopiedBytes(source.file().attributes().getSizeBytes());
       return;
     }
-    // Only the links that the user has named are followed.
-    Path place = existing == null ? target : target.toRealPath();
-    if (sources.contains(STANDARD_STREAM)) {
-      if (isInto) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "standard input must be the only source, and the target a file");
-      }
-      copy(new Source(new StandardInput(), "", place), DirectoryWriter.Keeps.DATA, progress);
-      return;
+    Destination target =
+        isRemote
+            ? volumes.destination(FileAddress.parse(named))
+            : Destination.OfPath.at(Path.of(named));
+    int type = target.type();
+    boolean isInto =
+        named.endsWith("/")
+            || paths.size() > 1
+            || (type == Modes.DIRECTORY && !target.isUnfinished(paths.getFirst()));
+    if (isInto && type != 0 && type != Modes.DIRECTORY) {
+      throw ErrorCode.NOT_A_DIRECTORY.exception(named + " is not a directory");
     }
+    if (isInto && paths.contains(STANDARD_STREAM)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "standard input must be the only source, and the target a file");
+    }
+    boolean isPutBack = sources.stream().anyMatch(Source::isOfSnapshot) && target.isInVolume();
+    try {
+      for (Source source : sources) {
+        copy(source, target, isInto ? source.name() : "", keepsOf(source, isPutBack), progress);
+      }
+      target.finish();
+    } catch (TrivetException e) {
+      throw e.code() == ErrorCode.QUOTA_EXCEEDED || e.code() == ErrorCode.NO_SPACE
+          ? e.code().exception(FileAddress.parse(named).path() + ": " + e.getMessage(), e)
+          : e;
+    }
+  }
+
+  private static boolean isDevice(Path local) throws IOException {
+    PosixFileAttributes found = PendingFiles.find(local);
+    return found != null && found.isOther();
+  }
+
+  private Keeps keepsOf(Source source, boolean isPutBack) {
+    if (source.argument().equals(STANDARD_STREAM)) {
+      return Keeps.DATA;
+    }
+    if (keepsOwners) {
+      return Keeps.OWNERS;
+    }
+    return isPutBack && source.isOfSnapshot() ? Keeps.OWNERS_IF_ALLOWED : Keeps.PERMISSIONS;
+  }
+
+  private List<Source> findAll(OpenVolumes volumes, List<String> paths, ProgressBar progress)
+      throws IOException {
     List<Source> all = new ArrayList<>();
-    Set<Path> taken = new HashSet<>();
-    for (String each : new LinkedHashSet<>(sources)) {
-      FoundFile found = find(volumes, each, /* wantsContent= */ true);
-      if (found.isDirectory() && !isRecursive) {
+    Set<String> names = new HashSet<>();
+    for (String each : new LinkedHashSet<>(paths)) {
+      Source source = new Source(each, find(volumes, each, /* wantsContent= */ true));
+      if (source.found().isDirectory() && !isRecursive) {
         throw new CommandFailure(
             ErrorCode.IS_A_DIRECTORY.exception(each + " is a directory"), "add -r to copy it");
       }
-      boolean hasName = !Set.of("", ".", "..").contains(found.name());
-      Path destination =
-          isInto && hasName ? RawPaths.child(place, NameCodec.encode(found.name())) : place;
-      if (hasName && !taken.add(destination)) {
-        throw ErrorCode.INVALID_ARGUMENT.exception("two sources would both become " + destination);
+      if (!source.name().isEmpty() && !names.add(source.name())) {
+        throw ErrorCode.INVALID_ARGUMENT.exception(
+            "two sources would both become " + FileNames.printable(source.name()));
       }
-      all.add(new Source(found.file(), found.path(), destination));
+      all.add(source);
       if (progress.isShown()) {
         expect(find(volumes, each, /* wantsContent= */ false).file(), progress);
       }
     }
-    for (Source source : all) {
-      copy(
-          source,
-          keepsOwners ? DirectoryWriter.Keeps.OWNERS : DirectoryWriter.Keeps.PERMISSIONS,
-          progress);
-    }
+    return all;
   }
 
   private static FoundFile find(OpenVolumes volumes, String argument, boolean wantsContent)
       throws IOException {
+    if (argument.equals(STANDARD_STREAM)) {
+      return new FoundFile(new StandardInput(), "", "");
+    }
     if (FileAddress.isRemote(argument)) {
       return volumes.find(FileAddress.parse(argument), wantsContent);
     }
@@ -182,40 +228,69 @@ final class FilesCpCommand extends ClientAction {
     return new FoundFile(LocalFile.named(local), local.toString(), local.toString());
   }
 
-  private static void expect(TreeFile source, ProgressBar progress) throws IOException {
-    try (TreeWalk walk = new TreeWalk(source)) {
+  private void expect(TreeFile source, ProgressBar progress) throws IOException {
+    // The copy itself reports what cannot be listed.
+    try (TreeSource walk = new TreeWalk(source, (_, _) -> {}).without(excludes.ofTreePaths())) {
       for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
         progress.expect(entry.type() == Modes.REGULAR ? entry.attributes().getSizeBytes() : 0);
       }
     }
   }
 
-  private void copy(Source source, DirectoryWriter.Keeps keeps, ProgressBar progress)
+  private void copy(
+      Source source, Destination target, String name, Keeps keeps, ProgressBar progress)
       throws IOException {
-    Path target = source.target();
-    DirectoryWriter.Listener listener =
-        new DirectoryWriter.Listener() {
-          @Override
-          public void copied(long bytes) {
-            progress.advance(bytes);
-          }
-
-          @Override
-          public void leftOut(TreeEntry entry) {
-            skipped++;
-            String path = FileNames.printable(FoundFile.pathOf(source.path(), entry));
-            progress.note("warning: skipped " + path + ", which is a socket, a pipe or a device");
-          }
-        };
-    Function<ByteString, Path> linkTargets =
-        PendingFiles.isLocal(target)
-            ? RawPaths::linkTarget
-            : bytes -> VolumeProvider.linkTarget(target.getFileSystem(), bytes);
-    try (TreeWalk files = new TreeWalk(source.file());
-        DirectoryWriter writer = new DirectoryWriter(target, keeps, linkTargets, listener)) {
-      TreeCopy.Totals totals = TreeCopy.run(files, writer, /* findsHardLinks= */ false);
+    CopyListener listener = new Notes(source.found().path(), progress);
+    boolean isContent = name.isEmpty() && source.found().isDirectory();
+    try (TreeSource files =
+            new TreeWalk(source.found().file(), listener).without(excludes.ofTreePaths());
+        TreeTarget.Browsable writer = target.writer(name, source.argument(), keeps, listener)) {
+      TreeCopy.Totals totals =
+          TreeCopy.run(
+              files,
+              new TolerantTarget(isContent ? writer.forContent() : writer, listener),
+              /* findsHardLinks= */ false);
       copied.setCopied(copied.getCopied() + totals.entries());
       copied.setCopiedBytes(copied.getCopiedBytes() + totals.dataBytes());
+    }
+  }
+
+  /** Names an entry by its path in the source. */
+  private final class Notes implements CopyListener {
+    private final String start;
+    private final ProgressBar progress;
+
+    Notes(String start, ProgressBar progress) {
+      this.start = start;
+      this.progress = progress;
+    }
+
+    @Override
+    public void copied(long bytes) {
+      progress.advance(bytes);
+    }
+
+    @Override
+    public void failed(String path, String reason) {
+      copied.setFailed(copied.getFailed() + 1);
+      progress.note("failed " + shown(path) + ": " + PrintedNames.printable(reason));
+    }
+
+    @Override
+    public void leftOut(TreeEntry entry) {
+      hasSkipped = true;
+      failed(entry.path(), "it is a socket, a pipe or a device");
+    }
+
+    @Override
+    public void warn(String warning, String path) {
+      if (warned.add(warning)) {
+        progress.note("warning: " + warning + "; first at " + shown(path));
+      }
+    }
+
+    private String shown(String path) {
+      return FileNames.printable(FoundFile.pathOf(start, path));
     }
   }
 
@@ -223,7 +298,7 @@ final class FilesCpCommand extends ClientAction {
   private static final class StandardInput implements TreeFile {
     @Override
     public Attributes attributes() {
-      return Attributes.newBuilder().setMode(Modes.REGULAR).build();
+      return TreeFile.empty(Modes.REGULAR | 0666).attributes();
     }
 
     @Override

@@ -84,7 +84,7 @@ final class FilesDuCommand extends ClientAction {
       for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
         leaveUntil(open, CharMatcher.is('/').countIn(entry.path()));
         if (entry.isDirectory()) {
-          String path = FileNames.asText(FoundFile.pathOf(start.realPath(), entry));
+          String path = FileNames.asText(FoundFile.pathOf(start.realPath(), entry.path()));
           open.push(DirectoryUsage.newBuilder().setPath(path).setSizeBytes(0).setFileCount(0));
         } else {
           Attributes file = entry.attributes();

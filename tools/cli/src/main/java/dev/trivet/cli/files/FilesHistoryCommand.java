@@ -52,8 +52,9 @@ final class FilesHistoryCommand extends ClientAction {
   @Parameters(paramLabel = "VOLUME:PATH", description = "The file.")
   private String argument = "";
 
-  /** Every write sets the change time, even if a program then resets the modification time. */
-  private record Identity(long changeTimeNanos, long modifyTimeNanos, long sizeBytes, int mode) {}
+  /** Every write sets the change time, which many files share if one command has created them. */
+  private record Identity(
+      long inode, long changeTimeNanos, long modifyTimeNanos, long sizeBytes, int mode) {}
 
   /** Each with the address that was found first: the volume, a snapshot, and then a backup. */
   private final Map<Identity, FileVersion.Builder> versions = new LinkedHashMap<>();
@@ -62,6 +63,9 @@ final class FilesHistoryCommand extends ClientAction {
   private @Nullable TrivetException failure;
 
   private boolean isDirectory;
+
+  /** Why the cluster has no version; null if it has the volume. */
+  private @Nullable TrivetException missingVolume;
 
   @Override
   protected void run() throws IOException {
@@ -75,7 +79,11 @@ final class FilesHistoryCommand extends ClientAction {
         backups,
         volumes -> {
           searchCluster(volumes, address);
-          searchBackups(volumes, address);
+          try {
+            searchBackups(volumes, address);
+          } catch (TrivetException e) {
+            failed(e);
+          }
         });
     print();
     if (failure != null) {
@@ -85,6 +93,13 @@ final class FilesHistoryCommand extends ClientAction {
       throw new CommandFailure(
           ErrorCode.IS_A_DIRECTORY.exception(address.path() + " is a directory"),
           "name a file in it; 'trivet volume files ls' lists them");
+    }
+    if (versions.isEmpty() && missingVolume != null) {
+      throw new CommandFailure(
+          ErrorCode.VOLUME_NOT_FOUND.exception(
+              "no version of " + argument + " is in a backup, and the cluster has no such volume",
+              missingVolume),
+          "if 'trivet volume ls --trash' lists the volume, undelete it first");
     }
     if (versions.isEmpty()) {
       throw new CommandFailure(
@@ -110,6 +125,8 @@ final class FilesHistoryCommand extends ClientAction {
       }
       if (e.code() == ErrorCode.UNREACHABLE && !connection.hasEndpoints()) {
         output.hint("no cluster was found, so only the backups are searched");
+      } else if (e.code() == ErrorCode.VOLUME_NOT_FOUND) {
+        missingVolume = e;
       } else {
         failed(e);
       }
@@ -118,7 +135,7 @@ final class FilesHistoryCommand extends ClientAction {
 
   private void search(OpenVolumes volumes, String source, String path, long millis)
       throws IOException {
-    try (FileSession session = volumes.openSnapshot(source)) {
+    try (FileSession session = volumes.openSnapshot(source, /* flushes= */ false)) {
       add(SessionTree.root(session, /* wantsContent= */ false), source, path, millis, "");
     } catch (TrivetException e) {
       if (!ABSENT.contains(e.code())) {
@@ -172,6 +189,7 @@ final class FilesHistoryCommand extends ClientAction {
     FileVersion.Builder version =
         versions.computeIfAbsent(
             new Identity(
+                file.getInode(),
                 file.getChangeTimeNanos(),
                 file.getModifyTimeNanos(),
                 file.getSizeBytes(),

@@ -105,7 +105,7 @@ final class FilesLsCommand extends ClientAction {
           walk.skipContent();
         }
         if (isWanted.test(NameCodec.decode(entry.file().name()))) {
-          VolumeFile file = describe(FoundFile.pathOf(path, entry), entry.attributes());
+          VolumeFile file = describe(FoundFile.pathOf(path, entry.path()), entry.attributes());
           output.show(() -> file, () -> List.of(file.getPath()), () -> addRow(file));
           count++;
         }

@@ -1,5 +1,7 @@
 package dev.trivet.cli.files;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.common.base.Splitter;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -38,7 +40,7 @@ record FoundFile(TreeFile file, String path, String realPath) {
       String literal = names.get(i);
       String unescaped = FileNames.unescaped(literal);
       if (!literal.equals(unescaped) && !position.has(literal) && position.has(unescaped)) {
-        names.set(i, NameCodec.canonical(unescaped));
+        names.set(i, unescaped);
       }
       position.move(names.get(i), follows || i < names.size() - 1);
     }
@@ -51,6 +53,36 @@ record FoundFile(TreeFile file, String path, String realPath) {
             .collect(Collectors.joining("/", "/", "")));
   }
 
+  /**
+   * The path of a {@link TreeEntry} that a typed path leads to, whose last names need not exist. A
+   * link at its end is followed.
+   */
+  static String placeOf(TreeFile root, String path) throws IOException {
+    List<String> names = Splitter.on('/').omitEmptyStrings().splitToList(path);
+    for (int count = names.size(); ; count--) {
+      try {
+        List<String> real = new ArrayList<>(List.of(TreeEntry.ROOT));
+        Splitter.on('/')
+            .omitEmptyStrings()
+            .split(
+                at(root, "/" + String.join("/", names.subList(0, count)), /* follows= */ true)
+                    .realPath())
+            .forEach(real::add);
+        names.subList(count, names.size()).stream()
+            .filter(name -> !name.equals("."))
+            .forEach(real::add);
+        if (real.contains("..")) {
+          throw ErrorCode.NO_ENTRY.exception("no such file: " + path);
+        }
+        return NameCodec.encode(String.join("/", real)).toString(ISO_8859_1);
+      } catch (TrivetException e) {
+        if (e.code() != ErrorCode.NO_ENTRY || count == 0) {
+          throw e;
+        }
+      }
+    }
+  }
+
   boolean isDirectory() {
     return Modes.isDirectory(file.attributes());
   }
@@ -61,9 +93,9 @@ record FoundFile(TreeFile file, String path, String realPath) {
   }
 
   /** The path in the volume of an entry in a walk that began at a path. */
-  static String pathOf(String start, TreeEntry entry) {
-    String below = NameCodec.decode(TreeEntry.bytes(entry.path().substring(1)));
-    return start.equals("/") && !entry.isRoot() ? below : start + below;
+  static String pathOf(String start, String entry) {
+    String below = NameCodec.decode(TreeEntry.bytes(entry.substring(1)));
+    return start.equals("/") && !below.isEmpty() ? below : start + below;
   }
 
   /** Writes a regular file, with zeros for its holes. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.common.io.Closer;
 import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
+import dev.trivet.backup.repository.RepositoryLock;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.Connection;
@@ -17,9 +18,12 @@ import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.nio.TrivetFileSystems;
 import dev.trivet.proto.backup.BackupSummary;
+import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.tree.FileSession;
 import dev.trivet.tree.SessionTree;
+import dev.trivet.tree.TargetVolume;
 import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.VolumeWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -40,6 +44,7 @@ final class OpenVolumes implements Closeable {
   }
 
   private static final String HOLDER = "trivet volume files";
+  private static final String COPY_HOLDER = HOLDER + " cp";
 
   private final Connection connection;
   private final RepositoryOptions backups;
@@ -97,6 +102,10 @@ final class OpenVolumes implements Closeable {
       Storage storage = backups.storage();
       closer.register(storage::close);
       repository = Repository.open(storage, backups.options(backups::note));
+      RepositoryLock lock = repository.lockForReading();
+      if (lock != null) {
+        closer.register(lock::close);
+      }
     }
     return repository;
   }
@@ -110,9 +119,11 @@ final class OpenVolumes implements Closeable {
     return backupFiles.open(backup, volume);
   }
 
-  /** The caller closes it. For a volume it is a temporary snapshot, which no mount notices. */
-  FileSession openSnapshot(String source) {
-    return FileSession.openForReading(client(), source, HOLDER);
+  /**
+   * The caller closes it. For a volume it is a temporary snapshot, which its mounts may flush for.
+   */
+  FileSession openSnapshot(String source, boolean flushes) {
+    return FileSession.openForReading(client(), source, HOLDER, flushes);
   }
 
   /**
@@ -131,7 +142,7 @@ final class OpenVolumes implements Closeable {
         savedVolumes.put(source, closer.register(openBackup(saved.summary(id), volume)));
       } else {
         try {
-          FileSession session = openSnapshot(source);
+          FileSession session = openSnapshot(source, /* flushes= */ wantsContent);
           closer.register(session::close);
           sessions.put(source, session);
         } catch (TrivetException e) {
@@ -155,18 +166,50 @@ final class OpenVolumes implements Closeable {
     return FoundFile.at(root(address.volume(), wantsContent), address.path(), /* follows= */ true);
   }
 
-  /** Writing goes through the {@code java.nio} provider, which can join a shared volume. */
-  Path forWriting(FileAddress address) throws IOException {
-    if (address.volume().contains("@")) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          address.volume() + " is a snapshot or a backup, which cannot be changed");
+  /** The target of a copy. A volume that is not shared takes many files with one request. */
+  Destination destination(FileAddress address) throws IOException {
+    requireVolume(address);
+    VolumeRecord record = client().volumes().get(address.volume());
+    if (record.getShared() || record.getIsReadOnly()) {
+      return Destination.OfPath.at(forWriting(address));
     }
+    TargetVolume volume;
+    try {
+      volume = TargetVolume.open(client(), address.volume(), COPY_HOLDER);
+    } catch (TrivetException e) {
+      throw explained(e);
+    }
+    closer.register(volume::close);
+    String place =
+        FoundFile.placeOf(
+            SessionTree.root(volume.session(), /* wantsContent= */ false), address.path());
+    return new Destination.OfVolume(closer.register(new VolumeWriter(volume.session())), place);
+  }
+
+  /** A path of the {@code java.nio} provider, which can join a shared volume. */
+  Path forWriting(FileAddress address) throws IOException {
+    requireVolume(address);
     FileSystem files = open(address.volume());
     if (files.isReadOnly()) {
       throw ErrorCode.PERMISSION_DENIED.exception(
           "the volume " + address.volume() + " may only be read");
     }
     return FileNames.resolve(files, address.path());
+  }
+
+  private static void requireVolume(FileAddress address) {
+    if (address.volume().contains("@")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          address.volume() + " is a snapshot or a backup, which cannot be changed");
+    }
+  }
+
+  private static RuntimeException explained(TrivetException failure) {
+    return failure.code() == ErrorCode.VOLUME_IN_USE
+        ? new CommandFailure(
+            failure,
+            "stop what uses the volume; on a swarm, 'trivet swarm restore SERVICE --backup ID --path PATH' does that and puts a file back")
+        : failure;
   }
 
   private FileSystem open(String name) throws IOException {
@@ -182,11 +225,7 @@ final class OpenVolumes implements Closeable {
                     client(), name, Map.of("holder", holder, "wait", 0, "reopen", false)));
       } catch (IOException e) {
         if (e.getCause() instanceof TrivetException cause) {
-          throw cause.code() == ErrorCode.VOLUME_IN_USE
-              ? new CommandFailure(
-                  cause,
-                  "stop what uses the volume; on a swarm, 'trivet swarm restore SERVICE --backup ID --path PATH' does that and puts a file back")
-              : cause;
+          throw explained(cause);
         }
         throw e;
       }

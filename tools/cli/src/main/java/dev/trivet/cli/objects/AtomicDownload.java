@@ -3,29 +3,24 @@ package dev.trivet.cli.objects;
 import static java.util.Objects.requireNonNull;
 
 import dev.trivet.localio.PendingFiles;
+import dev.trivet.tree.FileAccess;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Downloads to a file. The file appears under its name only when it is complete, and has the group
- * and permissions of the one that it replaces. A device or pipe is written to instead of replaced.
+ * Downloads to a file. The file appears under its name only when it is complete, and has the owner,
+ * group, permissions and ACL of the one that it replaces. A device or pipe is written to instead of
+ * replaced.
  */
 public final class AtomicDownload {
   /** The same limit as in Linux. */
   private static final int MAX_LINKS = 40;
-
-  private static final Set<PosixFilePermission> OWNER_ALONE =
-      PosixFilePermissions.fromString("rw-------");
 
   private AtomicDownload() {}
 
@@ -82,37 +77,10 @@ public final class AtomicDownload {
         part -> {
           finisher.apply(part, requireNonNull(known.get()));
           if (old != null) {
-            grantAsBefore(part, old, isPrivate ? OWNER_ALONE : old.permissions());
+            FileAccess.handOver(file, part, isPrivate);
           }
         });
     return requireNonNull(known.get());
-  }
-
-  /** Gives the file the owner and group of the replaced one, and these permissions. */
-  private static void grantAsBefore(
-      Path part, PosixFileAttributes old, Set<PosixFilePermission> wanted) throws IOException {
-    Set<PosixFilePermission> permissions = wanted;
-    try {
-      var _ = Files.setOwner(part, old.owner());
-    } catch (FileSystemException _) {
-      // Only root can change the owner. Any other user had access to the old file, and owns the new
-      // one.
-    }
-    try {
-      Files.setAttribute(part, "posix:group", old.group());
-    } catch (FileSystemException _) {
-      // Only a member of the group can assign it. The old file gave any other group only the
-      // permissions of others.
-      permissions = asForOthers(permissions);
-    }
-    Files.setPosixFilePermissions(part, permissions);
-  }
-
-  /** The same permissions, but the group's are those that others have. */
-  static Set<PosixFilePermission> asForOthers(Set<PosixFilePermission> permissions) {
-    String all = PosixFilePermissions.toString(permissions);
-    String others = all.substring(6);
-    return PosixFilePermissions.fromString(all.substring(0, 3) + others + others);
   }
 
   /** Resolves links, even if the target does not exist yet. */

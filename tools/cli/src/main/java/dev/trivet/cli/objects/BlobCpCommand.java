@@ -1,6 +1,7 @@
 package dev.trivet.cli.objects;
 
 import dev.trivet.cli.options.ClientCall;
+import dev.trivet.cli.options.ExcludeOption;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.cli.output.StandardOutput;
 import dev.trivet.client.TrivetClient;
@@ -62,6 +63,8 @@ final class BlobCpCommand extends ClientCall {
       description = "Copy the files in a directory to a key prefix, or back.")
   private boolean isRecursive;
 
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
+
   @Override
   public Integer call() throws IOException {
     boolean isUpload = BlobAddress.isUpload(source, destination);
@@ -69,8 +72,18 @@ final class BlobCpCommand extends ClientCall {
     TrivetClient client = client();
     if (isRecursive) {
       TreeTransfer.Options options =
-          new TreeTransfer.Options(false, false, false, createsBucket, contentType, partBytes);
+          new TreeTransfer.Options(
+              false,
+              false,
+              false,
+              createsBucket,
+              contentType,
+              partBytes,
+              excludes.ofRelativePaths());
       return TreeTransfer.run(client.blobs(), output, options, source, destination);
+    }
+    if (excludes.isGiven()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--exclude needs -r");
     }
     if (isUpload) {
       upload(client, BlobAddress.parse(destination), partBytes);

@@ -1,6 +1,7 @@
 package dev.trivet.cli.objects;
 
 import dev.trivet.cli.options.ClientCall;
+import dev.trivet.cli.options.ExcludeOption;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,7 +26,9 @@ final class BlobSyncCommand extends ClientCall {
   @Parameters(paramLabel = "DST", index = "1", description = "The destination.")
   private String destination = "";
 
-  @Option(names = "--delete", description = "Delete from DST what SRC does not have.")
+  @Option(
+      names = "--delete",
+      description = "Delete from DST what SRC does not have, unless it is excluded.")
   private boolean deletes;
 
   @Option(names = "--dry-run", description = "Print what would be done, and change nothing.")
@@ -34,11 +37,19 @@ final class BlobSyncCommand extends ClientCall {
   @Option(names = "--create-bucket", description = "Create the bucket if it does not exist.")
   private boolean createsBucket;
 
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
+
   @Override
   public Integer call() throws IOException {
     TreeTransfer.Options options =
         new TreeTransfer.Options(
-            true, deletes, isDryRun, createsBucket, /* contentType= */ "", partSize.bytes(output));
+            true,
+            deletes,
+            isDryRun,
+            createsBucket,
+            /* contentType= */ "",
+            partSize.bytes(output),
+            excludes.ofRelativePaths());
     return TreeTransfer.run(client().blobs(), output, options, source, destination);
   }
 }

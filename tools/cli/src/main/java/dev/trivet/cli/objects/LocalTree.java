@@ -1,6 +1,7 @@
 package dev.trivet.cli.objects;
 
 import dev.trivet.common.Digests;
+import dev.trivet.localio.DistinctNames;
 import dev.trivet.proto.blobs.Manifest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /** A directory whose files are named by relative keys. Links below it are never followed. */
 record LocalTree(Path root) {
@@ -28,10 +30,13 @@ record LocalTree(Path root) {
   /**
    * Visits everything but directories, in no order.
    *
+   * @param isExcluded tests a key; what is below an excluded one is not read
    * @param onError gets what cannot be read or named
    */
   void walk(
-      BiConsumer<String, BasicFileAttributes> visitor, BiConsumer<String, IOException> onError)
+      Predicate<String> isExcluded,
+      BiConsumer<String, BasicFileAttributes> visitor,
+      BiConsumer<String, IOException> onError)
       throws IOException {
     if (!Files.exists(root)) {
       return;
@@ -40,8 +45,18 @@ record LocalTree(Path root) {
         root,
         new SimpleFileVisitor<>() {
           @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+            return !directory.equals(root) && isExcluded.test(root.relativize(directory).toString())
+                ? FileVisitResult.SKIP_SUBTREE
+                : FileVisitResult.CONTINUE;
+          }
+
+          @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
             String key = root.relativize(file).toString();
+            if (isExcluded.test(key)) {
+              return FileVisitResult.CONTINUE;
+            }
             if (isNameOf(key, file)) {
               visitor.accept(key, attributes);
             } else {
@@ -52,7 +67,10 @@ record LocalTree(Path root) {
 
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure) {
-            onError.accept(root.relativize(file).toString(), failure);
+            String key = root.relativize(file).toString();
+            if (key.isEmpty() || !isExcluded.test(key)) {
+              onError.accept(key, failure);
+            }
             return FileVisitResult.CONTINUE;
           }
         });
@@ -75,14 +93,7 @@ record LocalTree(Path root) {
   Path resolve(String key) throws IOException {
     Path path = root;
     for (String name : key.split("/", -1)) {
-      if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-        throw new IOException("the key has an empty, '.' or '..' segment");
-      }
-      try {
-        path = path.resolve(name);
-      } catch (InvalidPathException e) {
-        throw new IOException("the key is not a valid file name", e);
-      }
+      path = child(path, name);
       if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
           && !Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
           && !Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
@@ -90,6 +101,38 @@ record LocalTree(Path root) {
       }
     }
     return path;
+  }
+
+  private static Path child(Path directory, String name) throws IOException {
+    if (name.isEmpty() || name.equals(".") || name.equals("..")) {
+      throw new IOException("the key has an empty, '.' or '..' segment");
+    }
+    try {
+      return directory.resolve(name);
+    } catch (InvalidPathException e) {
+      throw new IOException("the key is not a valid file name", e);
+    }
+  }
+
+  /** Claims each name of a key. Throws if the disk takes one for another that is claimed. */
+  void claim(String key, DistinctNames names) throws IOException {
+    Path path = root;
+    for (String name : key.split("/", -1)) {
+      path = child(path, name);
+      names.claim(path);
+    }
+  }
+
+  /** Whether the file of a key has been claimed, perhaps in another spelling. */
+  boolean isClaimed(String key, DistinctNames names) throws IOException {
+    Path path = root;
+    for (String name : key.split("/", -1)) {
+      path = names.claimedAs(child(path, name));
+      if (path == null) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

@@ -1,7 +1,5 @@
 package dev.trivet.cli.objects;
 
-import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
@@ -9,6 +7,7 @@ import dev.trivet.client.Blobs;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.ContainerFiles;
+import dev.trivet.localio.DistinctNames;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.localio.PendingFiles;
 import dev.trivet.parallel.Workers;
@@ -19,6 +18,7 @@ import dev.trivet.proto.cli.TransferSummary;
 import dev.trivet.transfer.FileUpload;
 import dev.trivet.transfer.ObjectListing;
 import dev.trivet.transfer.SortedNames;
+import dev.trivet.tree.PrintedNames;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,7 @@ final class TreeTransfer {
   /**
    * @param skipsEqual leave what has the same content already
    * @param deletes delete what the source lacks
+   * @param isExcluded tests a name, which is then neither copied nor deleted
    */
   record Options(
       boolean skipsEqual,
@@ -51,7 +53,8 @@ final class TreeTransfer {
       boolean isDryRun,
       boolean createsBucket,
       String contentType,
-      long partBytes) {}
+      long partBytes,
+      Predicate<String> isExcluded) {}
 
   private interface Step {
     void run(String name) throws IOException;
@@ -127,6 +130,7 @@ final class TreeTransfer {
     try (SortedNames files = new SortedNames();
         SortedNames extra = new SortedNames()) {
       tree.walk(
+          options.isExcluded(),
           (name, file) -> {
             files.add(name);
             progress.expect(file.isRegularFile() ? file.size() : 0);
@@ -150,8 +154,14 @@ final class TreeTransfer {
     }
   }
 
+  private boolean isWanted(ListedVersion object) {
+    return !options.isExcluded().test(nameOf(object));
+  }
+
   private void noteExtra(ListedVersion object, SortedNames extra) {
-    if (options.deletes() && !isDirectoryMarker(nameOf(object), object.getManifest())) {
+    if (options.deletes()
+        && isWanted(object)
+        && !isDirectoryMarker(nameOf(object), object.getManifest())) {
       extra.add(nameOf(object));
     }
   }
@@ -208,50 +218,64 @@ final class TreeTransfer {
       ContainerFiles.requirePersistent(tree.root());
     }
     if (progress.isShown()) {
-      objects().forEachRemaining(object -> progress.expect(object.getManifest().getSizeBytes()));
+      objects()
+          .forEachRemaining(object ->
+              progress.expect(isWanted(object) ? object.getManifest().getSizeBytes() : 0));
     }
-    try (SortedNames names = new SortedNames();
-        PendingFiles files = new PendingFiles(this::failToName)) {
+    try (PendingFiles files = new PendingFiles(this::failToName);
+        DistinctNames names = new DistinctNames(options.isDryRun() ? null : files)) {
       if (!options.isDryRun()) {
         files.createDirectories(tree.root());
       }
       try (Workers workers = new Workers(PARALLEL)) {
         while (objects.hasNext()) {
           ListedVersion object = objects.next();
-          if (options.deletes()) {
-            names.add(nameOf(object));
+          if (isWanted(object) && claim(object, names)) {
+            submit(workers, nameOf(object), name -> download(files, name, object.getManifest()));
           }
-          submit(workers, nameOf(object), name -> download(files, name, object.getManifest()));
         }
       }
       files.commit();
       if (options.deletes()) {
-        deleteFilesExcept(Iterators.peekingIterator(names.sorted()));
+        deleteFilesExcept(names);
       }
     }
   }
 
-  private void deleteFilesExcept(PeekingIterator<String> kept) throws IOException {
-    try (SortedNames files = new SortedNames()) {
-      tree.walk(
-          (name, file) -> {
-            if (file.isRegularFile()) {
-              files.add(name);
-            }
-          },
-          this::fail);
-      deleteAll(
-          Iterators.filter(files.sorted(), name -> !skipTo(kept, name)),
-          name -> Files.delete(tree.resolve(name)));
+  /** Returns false if the object cannot have a file of its own. */
+  private boolean claim(ListedVersion object, DistinctNames names) {
+    String name = nameOf(object);
+    try {
+      if (!name.isEmpty()) {
+        tree.claim(
+            isDirectoryMarker(name, object.getManifest())
+                ? name.substring(0, name.length() - 1)
+                : name,
+            names);
+      }
+      return true;
+    } catch (IOException e) {
+      fail(name, e);
+      return false;
     }
   }
 
-  /** Skips the smaller names, and returns whether this one follows. */
-  private static boolean skipTo(PeekingIterator<String> names, String name) {
-    while (names.hasNext() && ObjectListing.KEY_ORDER.compare(names.peek(), name) < 0) {
-      names.next();
+  private void deleteFilesExcept(DistinctNames kept) throws IOException {
+    try (SortedNames extra = new SortedNames()) {
+      tree.walk(
+          options.isExcluded(),
+          (name, file) -> {
+            try {
+              if (file.isRegularFile() && !tree.isClaimed(name, kept)) {
+                extra.add(name);
+              }
+            } catch (IOException e) {
+              fail(name, e);
+            }
+          },
+          this::fail);
+      deleteAll(extra.sorted(), name -> Files.delete(tree.resolve(name)));
     }
-    return names.hasNext() && names.peek().equals(name);
   }
 
   private void download(PendingFiles files, String name, Manifest listed) throws IOException {
@@ -354,7 +378,7 @@ final class TreeTransfer {
   private void fail(String name, Exception failure) {
     String reason = FileErrors.messageOf(failure);
     count(counts -> counts.setFailed(counts.getFailed() + 1));
-    progress.note("failed " + name + ": " + reason);
+    progress.note(PrintedNames.printable("failed " + name + ": " + reason));
   }
 
   /** The file was counted as copied when it was complete. */

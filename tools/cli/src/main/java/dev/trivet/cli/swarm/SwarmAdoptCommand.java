@@ -221,7 +221,7 @@ final class SwarmAdoptCommand extends SessionCommand {
     @Override
     public long exportVolume(TrivetClient client, String volume, OutputStream tar)
         throws IOException {
-      return VolumeArchives.write(client, volume, tar, this::warn).getEntries();
+      return VolumeArchives.write(client, volume, _ -> false, tar, this::warn).getEntries();
     }
 
     private void warn(String warning) {

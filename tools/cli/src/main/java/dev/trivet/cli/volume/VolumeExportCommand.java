@@ -4,6 +4,7 @@ import dev.trivet.archive.Compression;
 import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.objects.AtomicDownload;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.ExcludeOption;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.StandardOutput;
@@ -18,6 +19,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -44,6 +46,8 @@ final class VolumeExportCommand extends ClientAction {
 
   @Option(names = "--force", description = "Overwrite a file that is not empty.")
   private boolean mayOverwrite;
+
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
 
   @Override
   protected void run() throws IOException {
@@ -93,6 +97,7 @@ final class VolumeExportCommand extends ClientAction {
     return VolumeArchives.write(
         client,
         source,
+        excludes.ofTreePaths(),
         new BufferedOutputStream(out, BUFFER_BYTES),
         warning -> output.hint("warning: " + warning));
   }

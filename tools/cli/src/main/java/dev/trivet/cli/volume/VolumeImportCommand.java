@@ -2,17 +2,20 @@ package dev.trivet.cli.volume;
 
 import dev.trivet.archive.VolumeArchives;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.ExcludeOption;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
-import dev.trivet.proto.log.UpdateVolume;
+import dev.trivet.tree.CopyListener;
+import dev.trivet.tree.TreeEntry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,7 +24,7 @@ import picocli.CommandLine.Parameters;
     description =
         "Fill a new or empty volume from a tar archive, plain or compressed with gzip, zstd, xz or bzip2.",
     footer = {
-      "A volume that does not exist is created, and removed again if the import fails.",
+      "A new volume gets its name when it is complete. Run the command again after an interruption.",
       "-o value prints the number of entries.",
       "Example: trivet volume import data data.tar"
     })
@@ -46,6 +49,10 @@ final class VolumeImportCommand extends ClientAction {
           "Afterwards give the volume to this user, such as the volume driver's. Needs the root role.")
   private String owner = "";
 
+  @Mixin private final ExcludeOption excludes = new ExcludeOption();
+
+  private long failures;
+
   @Override
   protected void run() throws IOException {
     if (!file.equals("-") && Files.isDirectory(Path.of(file))) {
@@ -59,18 +66,13 @@ final class VolumeImportCommand extends ClientAction {
       if (!owner.isEmpty() && !client.access().users().contains(owner)) {
         throw ErrorCode.USER_NOT_FOUND.exception("--owner names the unknown user '" + owner + "'");
       }
-      var totals =
-          VolumeArchives.read(
-              client,
-              volume,
-              in,
-              strippedComponents,
-              warning -> output.hint("warning: " + warning));
-      if (!owner.isEmpty()) {
-        var _ =
-            client
-                .volumes()
-                .update(UpdateVolume.newBuilder().setName(volume).setOwner(owner).build());
+      var options = new VolumeArchives.Import(strippedComponents, excludes.ofTreePaths(), owner);
+      var totals = VolumeArchives.read(client, volume, in, options, new Notes());
+      if (failures > 0) {
+        throw new CommandFailure(
+            ErrorCode.CHECK_FAILED.exception(
+                "the volume differs from the archive in what is listed; all else is imported"),
+            "correct that in the volume");
       }
       VolumeExportCommand.print("imported", totals, output);
     } catch (TrivetException e) {
@@ -79,6 +81,19 @@ final class VolumeImportCommand extends ClientAction {
           : e;
     } catch (IOException e) {
       throw FileErrors.naming(file.equals("-") ? "standard input" : file, e);
+    }
+  }
+
+  private final class Notes implements CopyListener {
+    @Override
+    public void failed(String path, String reason) {
+      failures++;
+      output.hint("failed " + TreeEntry.printed(path) + ": " + reason);
+    }
+
+    @Override
+    public void warn(String warning, String path) {
+      output.hint("warning: " + warning);
     }
   }
 }

@@ -1,0 +1,66 @@
+package dev.trivet.localio;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Java hides ACLs, and stores most times before 1970 as 1970, so this calls the C library. */
+final class LocalCalls implements PathCalls {
+  private static final int AT_FDCWD = -100;
+  private static final int AT_SYMLINK_NOFOLLOW = 0x100;
+  private static final long SECOND_NANOS = 1_000_000_000;
+
+  @Override
+  public Path linkTarget(ByteString target) {
+    return RawPaths.linkTarget(target);
+  }
+
+  @Override
+  public @Nullable ByteString xattr(Path file, ByteString name) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      long path = Libc.text(arena, RawPaths.bytesOf(file));
+      long key = Libc.text(arena, name);
+      int size = Libc.call("getxattr", path, key, 0, 0);
+      if (size == -Libc.ENODATA || size == -Libc.EOPNOTSUPP) {
+        return null;
+      }
+      MemorySegment value = arena.allocate(Libc.require(size, file));
+      int length = Libc.require(Libc.call("getxattr", path, key, value.address(), size), file);
+      return ByteString.copyFrom(value.asByteBuffer(), Math.min(size, length));
+    }
+  }
+
+  @Override
+  public void setXattr(Path file, ByteString name, @Nullable ByteString value) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      long path = Libc.text(arena, RawPaths.bytesOf(file));
+      long key = Libc.text(arena, name);
+      Libc.require(
+          value == null
+              ? Libc.call("lremovexattr", path, key)
+              : Libc.call("lsetxattr", path, key, Libc.text(arena, value), value.size(), 0),
+          file);
+    }
+  }
+
+  @Override
+  public void setTimes(Path file, long modifiedNanos, long accessedNanos) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment times =
+          arena.allocateFrom(
+              JAVA_LONG,
+              Math.floorDiv(accessedNanos, SECOND_NANOS),
+              Math.floorMod(accessedNanos, SECOND_NANOS),
+              Math.floorDiv(modifiedNanos, SECOND_NANOS),
+              Math.floorMod(modifiedNanos, SECOND_NANOS));
+      long path = Libc.text(arena, RawPaths.bytesOf(file));
+      Libc.require(
+          Libc.call("utimensat", AT_FDCWD, path, times.address(), AT_SYMLINK_NOFOLLOW), file);
+    }
+  }
+}
