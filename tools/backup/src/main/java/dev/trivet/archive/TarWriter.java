@@ -142,7 +142,7 @@ public final class TarWriter implements TreeTarget {
     return name.substring(0, MAX_NAME_BYTES - 1) + "_";
   }
 
-  private static void addXattrs(TreeEntry entry, Map<String, String> pax) {
+  private static void addXattrs(TreeEntry entry, Map<String, String> pax) throws IOException {
     for (Xattr xattr : entry.file().xattrs()) {
       pax.put(PaxRecords.xattrKeyword(xattr.getName()), xattr.getValue().toString(ISO_8859_1));
       String aclKeyword = PaxRecords.ACLS.get(xattr.getName());
