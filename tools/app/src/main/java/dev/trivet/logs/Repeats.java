@@ -1,5 +1,6 @@
 package dev.trivet.logs;
 
+import dev.trivet.common.BoundedMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -21,13 +22,7 @@ final class Repeats {
   /** When the last event was logged, and how many were suppressed since. */
   private record Told(long nanos, long heldBack) {}
 
-  private final Map<String, Told> known =
-      new LinkedHashMap<>() {
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Told> eldest) {
-          return size() > MAX_KNOWN;
-        }
-      };
+  private final Map<String, Told> known = new BoundedMap<>(MAX_KNOWN);
 
   /**
    * Records an event.

@@ -1,5 +1,6 @@
 package dev.trivet.files.changes;
 
+import dev.trivet.common.BoundedMap;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.Range;
@@ -64,7 +65,7 @@ public final class Ownership {
   @GuardedBy("this") private final RangeSet<Long> delegated = TreeRangeSet.create();
 
   /** When each delegated inode was last changed, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Long> usedNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> usedNanos = new BoundedMap<>(MAX_ACTIVE);
 
   /** The time of the last {@link #tick}, which saves reading a clock for every change. */
   @GuardedBy("this") private long nowNanos;
@@ -174,9 +175,6 @@ public final class Ownership {
 
   synchronized void used(long inode) {
     usedNanos.putLast(inode, nowNanos);
-    if (usedNanos.size() > MAX_ACTIVE) {
-      usedNanos.pollFirstEntry();
-    }
   }
 
   synchronized void reserved(long first, int count) {

@@ -1,5 +1,6 @@
 package dev.trivet.files.changes;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.proto.sharing.NameChange;
@@ -30,7 +31,7 @@ public final class ReplacedNames {
   private final LongSupplier nanoTime;
 
   /** When each name last lost its inode, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Key, Loss> losses = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Key, Loss> losses = new BoundedMap<>(MAX_NAMES);
 
   ReplacedNames(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -50,9 +51,6 @@ public final class ReplacedNames {
                 name.getName(),
                 name.getPreviousInode()));
       }
-    }
-    while (losses.size() > MAX_NAMES) {
-      losses.pollFirstEntry();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.files.data;
 
+import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -57,7 +58,7 @@ final class ReadAhead {
   private final Executor executor;
 
   /** By inode, least recently read first. The monitor also guards their fields. */
-  @GuardedBy("this") private final SequencedMap<Long, Scan> scans = new LinkedHashMap<>(16, 0.75f, true);
+  @GuardedBy("this") private final SequencedMap<Long, Scan> scans = new BoundedMap<>(MAX_FILES, Scan::reset);
 
   /**
    * @param versions the content version of an inode
@@ -107,9 +108,7 @@ final class ReadAhead {
   /** Extends the window, and returns the consecutive chunks with which the range begins. */
   private synchronized List<Chunk> plan(long inode, long offset, int length) {
     Scan scan = scans.computeIfAbsent(inode, _ -> new Scan());
-    if (scans.size() > MAX_FILES) {
-      scans.pollFirstEntry().getValue().reset();
-    }
+    scans.putLast(inode, scan);
     long version = versions.applyAsLong(inode);
     long end = offset + length;
     long tolerance = (long) REORDERED_REQUESTS * length;

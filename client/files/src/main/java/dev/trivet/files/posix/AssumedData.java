@@ -1,5 +1,8 @@
 package dev.trivet.files.posix;
 
+import java.util.Set;
+import java.util.Collections;
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
@@ -16,7 +19,7 @@ public final class AssumedData {
   /** Where a call of lseek starts. */
   public record Position(long inode, long handle, long offset) {}
 
-  @GuardedBy("this") private final SequencedSet<Position> assumed = new LinkedHashSet<>();
+  @GuardedBy("this") private final Set<Position> assumed = Collections.newSetFromMap(new BoundedMap<>(MAX_POSITIONS));
 
   /** Called for each SEEK_DATA and SEEK_HOLE. Returns whether its response may report holes. */
   public synchronized boolean mayReportHoles(
@@ -25,8 +28,8 @@ public final class AssumedData {
     if (wantsHole) {
       return knowsHoles && !wasAssumed;
     }
-    if (!knowsHoles && assumed.add(start) && assumed.size() > MAX_POSITIONS) {
-      assumed.removeFirst();
+    if (!knowsHoles) {
+      assumed.add(start);
     }
     return knowsHoles;
   }

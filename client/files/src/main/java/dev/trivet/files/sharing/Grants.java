@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -60,7 +61,7 @@ final class Grants {
   private final Semaphore wakeUps = new Semaphore(0);
 
   /** By inode, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Streak> streaks = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Streak> streaks = new BoundedMap<>(MAX_STREAKS);
 
   @GuardedBy("this") private final Set<Long> wanted = new LinkedHashSet<>();
 
@@ -123,9 +124,6 @@ final class Grants {
     }
     Streak streak = new Streak(last.changes() + 1, isRemoval ? last.removals() + 1 : 0, now);
     streaks.putLast(inode, streak);
-    if (streaks.size() > MAX_STREAKS) {
-      streaks.pollFirstEntry();
-    }
     if (streak.removals() >= REMOVALS_TO_ASK) {
       wantedTree = inode;
       wakeUps.release();

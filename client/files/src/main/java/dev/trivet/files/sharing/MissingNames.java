@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import java.time.Duration;
@@ -38,7 +39,7 @@ final class MissingNames {
   private final RecentInodes awaitedAgain;
 
   /** By a hash of the directory and the name; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Search> searches = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Search> searches = new BoundedMap<>(MAX_SEARCHES);
 
   @GuardedBy("this") private long waryUntilNanos;
 
@@ -72,9 +73,6 @@ final class MissingNames {
     boolean continues = last != null && now - last.lastNanos() < SETTLED.toNanos();
     Search search = new Search(last != null && continues ? last.firstNanos() : now, now);
     searches.putLast(key, search);
-    if (searches.size() > MAX_SEARCHES) {
-      searches.pollFirstEntry();
-    }
     return now - search.firstNanos() >= SETTLED.toNanos();
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -18,7 +19,7 @@ final class NewFiles {
   private final RecentInodes awaitedDirectories;
 
   /** By the inode of each file that this mount has lately created in an unowned directory. */
-  @GuardedBy("this") private final SequencedMap<Long, Long> directories = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> directories = new BoundedMap<>(MAX_FILES);
 
   NewFiles(LongSupplier nanoTime) {
     awaitedDirectories = new RecentInodes(nanoTime);
@@ -26,9 +27,6 @@ final class NewFiles {
 
   synchronized void created(long inode, long directory) {
     directories.putLast(inode, directory);
-    if (directories.size() > MAX_FILES) {
-      directories.pollFirstEntry();
-    }
   }
 
   synchronized void recalled(List<Long> inodes) {

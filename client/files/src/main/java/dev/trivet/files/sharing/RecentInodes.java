@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Collection;
@@ -16,7 +17,7 @@ final class RecentInodes {
 
   private final LongSupplier nanoTime;
 
-  @GuardedBy("this") private final SequencedMap<Long, Long> addedNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> addedNanos = new BoundedMap<>(MAX_INODES);
 
   RecentInodes(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -25,9 +26,6 @@ final class RecentInodes {
   synchronized void addAll(Collection<Long> inodes) {
     Long now = nanoTime.getAsLong();
     inodes.forEach(inode -> addedNanos.putLast(inode, now));
-    while (addedNanos.size() > MAX_INODES) {
-      addedNanos.pollFirstEntry();
-    }
   }
 
   synchronized boolean contains(long inode, Duration within) {

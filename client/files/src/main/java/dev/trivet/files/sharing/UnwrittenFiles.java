@@ -1,5 +1,6 @@
 package dev.trivet.files.sharing;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.proto.sharing.NameChange;
 import dev.trivet.proto.sharing.VolumeChange;
@@ -23,7 +24,7 @@ final class UnwrittenFiles {
   private final LongSupplier nanoTime;
 
   /** When each was created or changed; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Long> sinceNanos = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Long> sinceNanos = new BoundedMap<>(MAX_FILES);
 
   UnwrittenFiles(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -43,9 +44,6 @@ final class UnwrittenFiles {
       // The feed does not tell a truncation from other changes of attributes.
       change.getInodesList().forEach(inode -> sinceNanos.putLast(inode, nanoTime.getAsLong()));
       change.getWrittenList().forEach(sinceNanos::remove);
-    }
-    while (sinceNanos.size() > MAX_FILES) {
-      sinceNanos.pollFirstEntry();
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.mount.caches;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.ErrnoException;
@@ -52,7 +53,7 @@ public final class EqualRenames {
   private final KernelChannel kernel;
 
   /** By thread; oldest first. Those outside this PID namespace are listed by the negated inode. */
-  @GuardedBy("this") private final SequencedMap<Long, Lookup> lookups = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Lookup> lookups = new BoundedMap<>(MAX_THREADS);
 
   /** False only if no lookup has an error due. */
   private volatile boolean mayHaveErrorDue;
@@ -148,9 +149,6 @@ public final class EqualRenames {
     lookups.put(key, lookup);
     if (lookup.isErrorDue()) {
       mayHaveErrorDue = true;
-    }
-    if (lookups.size() > MAX_THREADS) {
-      lookups.pollFirstEntry();
     }
   }
 }

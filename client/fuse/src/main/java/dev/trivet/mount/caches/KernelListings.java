@@ -1,5 +1,6 @@
 package dev.trivet.mount.caches;
 
+import dev.trivet.common.BoundedMap;
 import com.google.common.hash.HashCode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.files.posix.FileSystem;
@@ -74,7 +75,7 @@ public final class KernelListings {
   private final boolean isExclusive;
 
   /** The directories without a caching handle; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Listing> idle = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Listing> idle = new BoundedMap<>(MAX_DIRECTORIES);
 
   @GuardedBy("this") private final Map<Long, Listing> open = new HashMap<>();
 
@@ -112,7 +113,7 @@ public final class KernelListings {
     if (!open.containsKey(directory)) {
       Listing listing = idle.getOrDefault(directory, new Listing());
       listing.listedNanos = nanoTime.getAsLong();
-      putIdle(directory, listing);
+      idle.putLast(directory, listing);
     }
   }
 
@@ -203,14 +204,7 @@ public final class KernelListings {
     Listing listing = open.remove(directory);
     if (listing != null) {
       listing.isKept &= !listing.isFilling;
-      putIdle(directory, listing);
-    }
-  }
-
-  @GuardedBy("this") private void putIdle(long directory, Listing listing) {
-    idle.putLast(directory, listing);
-    if (idle.size() > MAX_DIRECTORIES) {
-      idle.pollFirstEntry();
+      idle.putLast(directory, listing);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.mount.caches;
 
+import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -29,7 +30,7 @@ final class RemovedLinks {
   private final LongSupplier nanoTime;
 
   /** By inode; oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, Removal> removals = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, Removal> removals = new BoundedMap<>(MAX_FILES);
 
   RemovedLinks(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -38,9 +39,6 @@ final class RemovedLinks {
   /** A thread is about to remove a name of a file. */
   synchronized void add(long inode, int thread) {
     removals.putLast(inode, new Removal(thread, nanoTime.getAsLong()));
-    if (removals.size() > MAX_FILES) {
-      removals.pollFirstEntry();
-    }
   }
 
   /** A thread holds the kernel's locks of some inodes, as a removal does until it has finished. */

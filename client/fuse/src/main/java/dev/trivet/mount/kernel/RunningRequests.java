@@ -1,5 +1,7 @@
 package dev.trivet.mount.kernel;
 
+import java.util.Collections;
+import dev.trivet.common.BoundedMap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -62,7 +64,7 @@ final class RunningRequests {
   private final Set<Long> abandonedChanges = new HashSet<>();
 
   /** The latest ones. An interrupt may be read before its request has begun or after its end. */
-  private final SequencedSet<Long> interrupted = new LinkedHashSet<>();
+  private final Set<Long> interrupted = Collections.newSetFromMap(new BoundedMap<>(MAX_INTERRUPTS));
 
   RunningRequests(BooleanSupplier isStalled) {
     this.isStalled = isStalled;
@@ -142,9 +144,6 @@ final class RunningRequests {
   /** The caller of a request has received a signal. */
   synchronized void interrupt(long unique) {
     interrupted.add(unique);
-    if (interrupted.size() > MAX_INTERRUPTS) {
-      interrupted.removeFirst();
-    }
     checkNow.release();
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.mount.shared;
 
+import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -39,7 +40,7 @@ final class MappedWrites {
   private final KernelPages pages;
 
   /** The last one by inode, oldest first. */
-  @GuardedBy("this") private final SequencedMap<Long, ForeignWrite> foreign = new LinkedHashMap<>();
+  @GuardedBy("this") private final SequencedMap<Long, ForeignWrite> foreign = new BoundedMap<>(MAX_FILES);
 
   /** The kernel has no page that predates the changes up to this position. */
   @GuardedBy("this") private long refreshedPosition;
@@ -63,9 +64,6 @@ final class MappedWrites {
     ForeignWrite write = new ForeignWrite(position, pages.nextHandle());
     synchronized (this) {
       foreign.putLast(inode, write);
-      if (foreign.size() > MAX_FILES) {
-        foreign.pollFirstEntry();
-      }
     }
     // This and writtenBack each record first and check second, so one of them sees the other.
     if (file.hasMappedWrites && !file.isJournaled()) {

@@ -1,5 +1,6 @@
 package dev.trivet.mount.shared;
 
+import dev.trivet.common.BoundedMap;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
 import java.time.Duration;
@@ -55,7 +56,7 @@ final class OwnWrites {
   private final PageDropper dropper;
 
   // Guarded by this object's monitor, as are the fields of the values.
-  private final SequencedMap<Long, Pages> files = new LinkedHashMap<>();
+  private final SequencedMap<Long, Pages> files = new BoundedMap<>(MAX_FILES, evicted -> this.hasUnknownPages |= evicted.mayExist);
   private boolean hasUnknownPages;
   private int deferred;
   private boolean isHeld;
@@ -193,9 +194,6 @@ final class OwnWrites {
   private Pages pages(long inode) {
     Pages pages = Objects.requireNonNullElseGet(files.get(inode), this::unknownPages);
     files.putLast(inode, pages);
-    if (files.size() > MAX_FILES) {
-      hasUnknownPages |= files.pollFirstEntry().getValue().mayExist;
-    }
     return pages;
   }
 
