@@ -101,7 +101,7 @@ final class ArchitectureTest {
           .resideOutsideOfPackage("dev.trivet.mount.kernel")
           .should()
           .dependOnClassesThat()
-          .haveFullyQualifiedName("java.lang.foreign.Linker");
+          .haveFullyQualifiedName("dev.trivet.common.Libc");
 
   @ArchTest
   static final ArchRule logStatementsHaveAnEventId =

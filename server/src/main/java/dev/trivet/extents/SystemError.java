@@ -1,5 +1,6 @@
 package dev.trivet.extents;
 
+import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import java.io.IOException;
@@ -26,7 +27,7 @@ enum SystemError {
 
   SystemError(int errno, String english) {
     this.english = english;
-    this.translated = strerror(errno, english);
+    this.translated = strerror(errno);
   }
 
   /** Whether this error caused the failure. */
@@ -36,32 +37,16 @@ enum SystemError {
   }
 
   @SuppressWarnings("restricted") // strerror returns a terminated string that stays valid.
-  private static String strerror(int errno, String fallback) {
-    try {
-      Linker linker = Linker.nativeLinker();
-      MemorySegment text =
-          (MemorySegment)
-              linker
-                  .downcallHandle(
-                      linker.defaultLookup().findOrThrow("strerror"),
-                      FunctionDescriptor.of(ValueLayout.ADDRESS, ValueLayout.JAVA_INT))
-                  .invokeExact(errno);
-      MemorySegment bytes = text.reinterpret(MAX_TEXT_BYTES);
-      int length = 0;
-      while (bytes.get(ValueLayout.JAVA_BYTE, length) != 0) {
-        length++;
-      }
-      // MemorySegment.getString supports only the standard charsets.
-      return new String(
-          bytes.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE),
-          Charset.forName(System.getProperty("native.encoding")));
-    } catch (Throwable e) {
-      LocalExtents.LOG.debug(
-          getMarker("SystemError.the-text-of-error-is-unknown-assuming-english"),
-          "the text of error {} is unknown; assuming English",
-          errno,
-          e);
-      return fallback;
+  private static String strerror(int errno) {
+    MemorySegment bytes =
+        MemorySegment.ofAddress(Libc.callForLong("strerror", errno)).reinterpret(MAX_TEXT_BYTES);
+    int length = 0;
+    while (bytes.get(ValueLayout.JAVA_BYTE, length) != 0) {
+      length++;
     }
+    // MemorySegment.getString supports only the standard charsets.
+    return new String(
+        bytes.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE),
+        Charset.forName(System.getProperty("native.encoding")));
   }
 }

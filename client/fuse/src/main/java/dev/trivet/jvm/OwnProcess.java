@@ -1,5 +1,6 @@
 package dev.trivet.jvm;
 
+import dev.trivet.common.Libc;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -35,24 +36,16 @@ final class OwnProcess {
    *
    * @throws IOException always, if it returns
    */
-  @SuppressWarnings("restricted") // Java can only start other processes.
   static void replace(List<String> command) throws IOException {
     Path program = Path.of("/proc/self/exe").toRealPath();
-    Linker linker = Linker.nativeLinker();
     try (Arena arena = Arena.ofConfined()) {
       // The last element stays null.
       MemorySegment arguments = arena.allocate(ADDRESS, command.size() + 1L);
       for (int i = 0; i < command.size(); i++) {
         arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
       }
-      MethodHandle execv =
-          linker.downcallHandle(
-              linker.defaultLookup().findOrThrow("execv"),
-              FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
-      var _ = (int) execv.invokeExact(arena.allocateFrom(program.toString()), arguments);
-    } catch (Throwable e) {
-      throw new IOException("execv cannot be called", e);
+      int result = Libc.call("execv", arena.allocateFrom(program.toString()).address(), arguments.address());
+      throw new IOException("execv failed for " + program + ": errno " + -result);
     }
-    throw new IOException("execv failed for " + program);
   }
 }

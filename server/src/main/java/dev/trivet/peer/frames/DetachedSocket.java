@@ -1,5 +1,6 @@
 package dev.trivet.peer.frames;
 
+import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
@@ -31,21 +32,13 @@ final class DetachedSocket implements Transport, AutoCloseable {
   static final short WRITABLE = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(DetachedSocket.class);
-  private static final MethodHandle DUP =
-      function("dup", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
   private static final MethodHandle POLL =
-      function(
-          "poll",
+      Libc.bind("poll",
           FunctionDescriptor.of(
               ValueLayout.JAVA_INT,
               ValueLayout.ADDRESS,
               ValueLayout.JAVA_LONG,
               ValueLayout.JAVA_INT));
-
-  private static final MethodHandle EVENTFD =
-      function(
-          "eventfd",
-          FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
 
   /** EFD_NONBLOCK and EFD_CLOEXEC. */
   private static final int EVENT_FLAGS = 0x800 | 0x80000;
@@ -59,23 +52,12 @@ final class DetachedSocket implements Transport, AutoCloseable {
 
   /** Must run on the event loop of the channel, which must be open. */
   DetachedSocket(UnixChannel channel) {
-    int descriptor;
-    try {
-      descriptor = (int) DUP.invokeExact(channel.fd().intValue());
-    } catch (Throwable e) {
-      throw new IllegalStateException("failed to call dup", e);
-    }
+    int descriptor = Libc.call("dup", channel.fd().intValue());
     if (descriptor < 0) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception("the node has no free file descriptor");
     }
     socket = new Socket(descriptor);
     pollFd.set(ValueLayout.JAVA_INT, 0, descriptor);
-  }
-
-  @SuppressWarnings("restricted")
-  private static MethodHandle function(String name, FunctionDescriptor signature) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), signature);
   }
 
   @Override
@@ -107,12 +89,7 @@ final class DetachedSocket implements Transport, AutoCloseable {
 
   /** A descriptor with which another thread can end {@link #awaitInput}. */
   static FileDescriptor newEvent() {
-    int descriptor;
-    try {
-      descriptor = (int) EVENTFD.invokeExact(0, EVENT_FLAGS);
-    } catch (Throwable e) {
-      throw new IllegalStateException("failed to call eventfd", e);
-    }
+    int descriptor = Libc.call("eventfd", 0, EVENT_FLAGS);
     if (descriptor < 0) {
       throw ErrorCode.TOO_MANY_REQUESTS.exception("the node has no free file descriptor");
     }

@@ -1,5 +1,6 @@
 package dev.trivet.launch;
 
+import dev.trivet.common.Libc;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -57,7 +58,7 @@ final class CompilerPriority {
       String state = Files.readString(thread.resolve("stat"), ISO_8859_1);
       if (state.startsWith(name, state.indexOf('(') + 1)) {
         int id = Integer.parseInt(state.substring(0, state.indexOf(' ')));
-        setNice(id, niceIn(state) + NICER_BY);
+        Libc.require(Libc.call("setpriority", PRIO_PROCESS, id, niceIn(state) + NICER_BY), "setpriority");
       }
     } catch (IOException e) {
       // It may have ended meanwhile.
@@ -68,23 +69,5 @@ final class CompilerPriority {
   /** Parses the nice value, -20 to 19, from a thread's stat line. */
   static int niceIn(String state) {
     return Integer.parseInt(state.substring(state.lastIndexOf(')') + 2).split(" ", -1)[NICE_FIELD]);
-  }
-
-  @SuppressWarnings("restricted") // Java has no other access to the JVM's internal threads.
-  private static void setNice(int thread, int nice) throws IOException {
-    Linker linker = Linker.nativeLinker();
-    int result;
-    try {
-      MethodHandle setPriority =
-          linker.downcallHandle(
-              linker.defaultLookup().findOrThrow("setpriority"),
-              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-      result = (int) setPriority.invokeExact(PRIO_PROCESS, thread, nice);
-    } catch (Throwable e) {
-      throw new IOException("setpriority cannot be called", e);
-    }
-    if (result != 0) {
-      throw new IOException("setpriority was refused");
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -87,7 +88,7 @@ public final class BindMounts {
   private static void mount(Path source, Path target, long flags) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       int result =
-          Libc.mount(
+          DeviceCalls.mount(
               arena.allocate(Libc.CALL_STATE),
               arena.allocateFrom(source.toString()),
               arena.allocateFrom(target.toString()),

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -15,11 +16,8 @@ public final class BootClock {
   private static final long NANOS = 1_000_000_000L;
 
   /** Each FUSE request reads the clock, so the call uses no native memory and captures no errno. */
-  @SuppressWarnings("restricted")
   private static final MethodHandle CLOCK_GETTIME =
-      Linker.nativeLinker()
-          .downcallHandle(
-              Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
+      Libc.bind("clock_gettime",
               FunctionDescriptor.of(
                   ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
               Linker.Option.critical(/* allowHeapAccess= */ true));

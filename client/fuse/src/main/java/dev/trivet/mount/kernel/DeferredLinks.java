@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -135,7 +136,7 @@ public final class DeferredLinks implements AutoCloseable {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
       MemorySegment buffer = arena.allocate(BUFFER_BYTES, 8);
       while (true) {
-        long length = Libc.read(state, device.number(), buffer, BUFFER_BYTES);
+        long length = DeviceCalls.read(state, device.number(), buffer, BUFFER_BYTES);
         if (length >= REQUEST_HEADER_BYTES) {
           handle(buffer.asSlice(0, length).asByteBuffer().order(ByteOrder.nativeOrder()));
         } else if (length != -Errno.EINTR && length != -Errno.ENOENT && length != -Errno.EAGAIN) {
@@ -242,7 +243,7 @@ public final class DeferredLinks implements AutoCloseable {
           .putLong(unique)
           .put(body);
       // This fails only if the caller or the mount is gone.
-      var _ = Libc.write(arena.allocate(Libc.CALL_STATE), device.number(), out, length);
+      var _ = DeviceCalls.write(arena.allocate(Libc.CALL_STATE), device.number(), out, length);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -23,7 +24,7 @@ public final class Descriptor implements AutoCloseable {
   static Descriptor openFuseDevice() throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       int opened =
-          Libc.open(
+          DeviceCalls.open(
               arena.allocate(Libc.CALL_STATE), arena.allocateFrom("/dev/fuse"), O_RDWR | O_CLOEXEC);
       return new Descriptor(Libc.require(opened, "open /dev/fuse"));
     }
@@ -66,7 +67,7 @@ public final class Descriptor implements AutoCloseable {
   public void close() {
     if (!isClosed.getAndSet(true)) {
       try (Arena arena = Arena.ofConfined()) {
-        var _ = Libc.close(arena.allocate(Libc.CALL_STATE), number);
+        var _ = DeviceCalls.close(arena.allocate(Libc.CALL_STATE), number);
       }
     }
   }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
@@ -144,7 +145,7 @@ final class DirtyPages {
       int result =
           Libc.call(
               "syscall", SYS_CLOSE_RANGE, FIRST_AFTER_STDERR, 0xffffffffL, CLOSE_RANGE_UNSHARE);
-      int opened = result < 0 ? result : Libc.open(state, path, MARK);
+      int opened = result < 0 ? result : DeviceCalls.open(state, path, MARK);
       if (opened < 0) {
         errno = -opened;
         return;
@@ -153,7 +154,7 @@ final class DirtyPages {
       if (isOpened) {
         var _ = Libc.call("syncfs", opened);
       }
-      var _ = Libc.close(state, opened);
+      var _ = DeviceCalls.close(state, opened);
       errno = isOpened ? 0 : Errno.ENODEV;
     }
   }

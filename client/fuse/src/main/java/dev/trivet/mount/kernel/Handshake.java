@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -30,7 +31,7 @@ final class Handshake {
             + FuseConnection.MAX_TRANSFER_BYTES;
     try (Arena arena = Arena.ofConfined()) {
       int result =
-          Libc.mount(
+          DeviceCalls.mount(
               arena.allocate(Libc.CALL_STATE),
               arena.allocateFrom(source),
               arena.allocateFrom(directory.toString()),

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import com.google.common.collect.RangeSet;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -170,7 +171,7 @@ public final class KernelChannel {
       MemorySegment out = arena.allocate(length, 8);
       ByteBuffer message = out.asByteBuffer().order(ByteOrder.nativeOrder());
       message.putInt(length).putInt(code).putLong(unique).put(body);
-      return Libc.write(arena.allocate(Libc.CALL_STATE), descriptor, out, length) >= 0;
+      return DeviceCalls.write(arena.allocate(Libc.CALL_STATE), descriptor, out, length) >= 0;
     } finally {
       lock.readLock().unlock();
     }

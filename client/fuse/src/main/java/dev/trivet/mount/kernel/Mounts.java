@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -80,14 +81,14 @@ public final class Mounts {
   private static Path realPlace(Path directory) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
-      int place = Libc.open(state, arena.allocateFrom(directory.toString()), O_PATH | O_CLOEXEC);
+      int place = DeviceCalls.open(state, arena.allocateFrom(directory.toString()), O_PATH | O_CLOEXEC);
       if (place < 0) {
         return directory;
       }
       try {
         return Files.readSymbolicLink(Path.of("/proc/self/fd/" + place));
       } finally {
-        var _ = Libc.close(state, place);
+        var _ = DeviceCalls.close(state, place);
       }
     }
   }
@@ -96,9 +97,9 @@ public final class Mounts {
   private static boolean isDead(Path directory) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
-      int opened = Libc.open(state, arena.allocateFrom(directory.toString()), O_CLOEXEC);
+      int opened = DeviceCalls.open(state, arena.allocateFrom(directory.toString()), O_CLOEXEC);
       if (opened >= 0) {
-        var _ = Libc.close(state, opened);
+        var _ = DeviceCalls.close(state, opened);
       }
       return opened == -Errno.ENOTCONN;
     }
@@ -150,7 +151,7 @@ public final class Mounts {
 
   private static int unmountHere(Path directory, int flags) {
     try (Arena arena = Arena.ofConfined()) {
-      return -Libc.umount2(
+      return -DeviceCalls.umount2(
           arena.allocate(Libc.CALL_STATE), arena.allocateFrom(directory.toString()), flags);
     }
   }

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -21,7 +22,7 @@ final class ReadInterrupter {
     private static boolean install() {
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment action = arena.allocate(SIGACTION_BYTES, 8);
-        action.set(ValueLayout.ADDRESS, 0, Libc.function("getpid"));
+        action.set(ValueLayout.ADDRESS, 0, Libc.address("getpid"));
         return Libc.call("sigaction", SIGNAL, action.address(), 0) == 0;
       }
     }

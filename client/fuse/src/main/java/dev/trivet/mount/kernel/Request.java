@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
@@ -85,7 +86,7 @@ public final class Request {
     isDeferred = false;
     abandoned = new CompletableFuture<>();
     caller = new Caller();
-    long length = Libc.read(state, fromDescriptor, in, in.byteSize());
+    long length = DeviceCalls.read(state, fromDescriptor, in, in.byteSize());
     response = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
     return length;
   }
@@ -166,7 +167,7 @@ public final class Request {
       ByteBuffer header = out.asByteBuffer().order(ByteOrder.nativeOrder());
       header.putInt(OUT_HEADER_BYTES).putInt(-errno).putLong(unique());
       // Fails only if the kernel has stopped waiting.
-      var _ = Libc.write(arena.allocate(Libc.CALL_STATE), descriptor, out, OUT_HEADER_BYTES);
+      var _ = DeviceCalls.write(arena.allocate(Libc.CALL_STATE), descriptor, out, OUT_HEADER_BYTES);
     }
   }
 
@@ -287,7 +288,7 @@ public final class Request {
     sentBytes = bodyBytes;
     int length = OUT_HEADER_BYTES + bodyBytes;
     response.header().putInt(0, length).putInt(4, -errno).putLong(8, inBytes.getLong(8));
-    long result = Libc.write(state, descriptor, response.out(), length);
+    long result = DeviceCalls.write(state, descriptor, response.out(), length);
     // ENOENT: the request was interrupted or aborted; ENODEV: unmounted meanwhile.
     if (result < 0 && result != -Errno.ENOENT && result != -Errno.ENODEV) {
       LOG.error(

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -44,7 +45,7 @@ final class HandshakeTest {
     try (Arena arena = Arena.ofConfined();
         Descriptor device =
             new Descriptor(
-                Libc.open(
+                DeviceCalls.open(
                     arena.allocate(Libc.CALL_STATE),
                     arena.allocateFrom(file.toString()),
                     O_RDWR))) {

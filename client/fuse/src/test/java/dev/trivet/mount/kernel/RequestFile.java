@@ -1,5 +1,6 @@
 package dev.trivet.mount.kernel;
 
+import dev.trivet.common.Libc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -37,7 +38,7 @@ public final class RequestFile implements AutoCloseable {
     Files.write(file, bytes.array());
     Arena arena = Arena.ofAuto();
     state = arena.allocate(Libc.CALL_STATE);
-    descriptor = Libc.open(state, arena.allocateFrom(file.toString()), O_RDWR);
+    descriptor = DeviceCalls.open(state, arena.allocateFrom(file.toString()), O_RDWR);
     request = new Request(arena, LARGEST_BYTES);
     assertThat(request.receive(descriptor)).isEqualTo(length);
   }
@@ -54,6 +55,6 @@ public final class RequestFile implements AutoCloseable {
 
   @Override
   public void close() {
-    assertThat(Libc.close(state, descriptor)).isZero();
+    assertThat(DeviceCalls.close(state, descriptor)).isZero();
   }
 }

@@ -1,5 +1,7 @@
 package dev.trivet.mount.kernel;
 
+import static dev.trivet.common.Libc.orErrno;
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -14,13 +16,10 @@ import java.lang.invoke.VarHandle;
 import java.util.Arrays;
 
 /**
- * The few C library calls that a FUSE server needs. Each returns the call's result, or {@code
- * -errno}; {@code state} is a segment of {@link #CALL_STATE} that no other thread uses meanwhile.
+ * The calls with which a FUSE server opens, mounts, reads and writes its device. Each returns the call's result, or {@code
+ * -errno}; {@code state} is a segment of {@link Libc#CALL_STATE} that no other thread uses meanwhile.
  */
-final class Libc {
-  static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
-
-  private static final VarHandle ERRNO = CALL_STATE.varHandle(PathElement.groupElement("errno"));
+final class DeviceCalls {
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
   private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
   private static final MemoryLayout POINTER = ValueLayout.ADDRESS;
@@ -30,22 +29,14 @@ final class Libc {
   private static final MethodHandle WRITE =
       function("write", FunctionDescriptor.of(LONG, INT, POINTER, LONG));
   private static final MethodHandle OPEN =
-      variadic("open", 2, FunctionDescriptor.of(INT, POINTER, INT, INT));
+      Libc.bind("open", FunctionDescriptor.of(INT, POINTER, INT, INT), Libc.CAPTURE_ERRNO, Linker.Option.firstVariadicArg(2));
   private static final MethodHandle CLOSE = function("close", FunctionDescriptor.of(INT, INT));
   private static final MethodHandle MOUNT =
       function("mount", FunctionDescriptor.of(INT, POINTER, POINTER, POINTER, LONG, POINTER));
   private static final MethodHandle UMOUNT2 =
       function("umount2", FunctionDescriptor.of(INT, POINTER, INT));
 
-  /** Takes the function's address first. */
-  @SuppressWarnings("restricted")
-  private static final MethodHandle ANY =
-      Linker.nativeLinker()
-          .downcallHandle(
-              FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG),
-              Linker.Option.captureCallState("errno"));
-
-  private Libc() {}
+  private DeviceCalls() {}
 
   static long read(MemorySegment state, int descriptor, MemorySegment buffer, long size) {
     try {
@@ -102,70 +93,11 @@ final class Libc {
     }
   }
 
-  /**
-   * Calls a rarely used function whose arguments are up to five integers or addresses, which both
-   * supported architectures pass in registers.
-   */
-  static int call(String function, long... arguments) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(CALL_STATE);
-      int result = (int) invoke(state, function, arguments);
-      return (int) orErrno(result, state);
-    }
-  }
-
-  /** As {@link #call}, for a function that returns 64 bits. An error is not translated. */
-  static long callForLong(String function, long... arguments) {
-    try (Arena arena = Arena.ofConfined()) {
-      return invoke(arena.allocate(CALL_STATE), function, arguments);
-    }
-  }
-
-  private static long invoke(MemorySegment state, String name, long... arguments) {
-    long[] all = Arrays.copyOf(arguments, 5);
-    try {
-      return (long) ANY.invokeExact(function(name), state, all[0], all[1], all[2], all[3], all[4]);
-    } catch (Throwable e) {
-      throw broken(e);
-    }
-  }
-
-  static MemorySegment function(String name) {
-    return Linker.nativeLinker().defaultLookup().findOrThrow(name);
-  }
-
-  /** Returns a result that is not an error. */
-  static int require(int result, String what) throws IOException {
-    if (result < 0) {
-      throw new IOException(what + " failed: errno " + -result);
-    }
-    return result;
-  }
-
-  private static long orErrno(long result, MemorySegment state) {
-    return result < 0 ? -(int) ERRNO.get(state, 0L) : result;
-  }
-
   private static IllegalStateException broken(Throwable e) {
     return new IllegalStateException("a native call could not be made", e);
   }
 
-  @SuppressWarnings("restricted")
-  private static MethodHandle bind(
-      String name, FunctionDescriptor descriptor, Linker.Option... options) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor, options);
-  }
-
   private static MethodHandle function(String name, FunctionDescriptor descriptor) {
-    return bind(name, descriptor, Linker.Option.captureCallState("errno"));
-  }
-
-  private static MethodHandle variadic(String name, int fixed, FunctionDescriptor descriptor) {
-    return bind(
-        name,
-        descriptor,
-        Linker.Option.captureCallState("errno"),
-        Linker.Option.firstVariadicArg(fixed));
+    return Libc.bind(name, descriptor, Libc.CAPTURE_ERRNO);
   }
 }
