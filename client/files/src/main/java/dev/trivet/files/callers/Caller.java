@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * interrupted only in there, because an interrupt in a commit would fence the session. Thread-safe.
  */
 public final class Caller {
-  private static final ThreadLocal<Caller> CURRENT = new ThreadLocal<>();
+  private static final ScopedValue<Caller> CURRENT = ScopedValue.newInstance();
 
   /** Most waits are only a round trip to the cluster. */
   private static final Duration LONG_WAIT = Duration.ofMillis(100);
@@ -40,13 +40,14 @@ public final class Caller {
 
   @GuardedBy("this") private boolean hasLeft;
 
-  /** Makes this the caller of the current thread, until {@link #served}. */
-  public void serve() {
-    CURRENT.set(this);
+  /** Runs a call on the current thread, with this as its caller. */
+  public void serve(Runnable call) {
+    ScopedValue.where(CURRENT, this).run(call);
   }
 
-  public static void served() {
-    CURRENT.remove();
+  /** Like {@link #serve}, for a call with a result. */
+  public <T extends @Nullable Object, X extends Exception> T call(ScopedValue.CallableOp<T, X> call) throws X {
+    return ScopedValue.where(CURRENT, this).call(call);
   }
 
   /**
@@ -55,10 +56,10 @@ public final class Caller {
    * @throws TrivetException OUTCOME_UNKNOWN if the thread's caller has left, or leaves meanwhile
    */
   public static <T> T await(Wait<T> wait) {
-    Caller caller = CURRENT.get();
-    if (caller == null) {
+    if (!CURRENT.isBound()) {
       return run(wait);
     }
+    Caller caller = CURRENT.get();
     caller.beginWait();
     try {
       return run(wait);
@@ -81,8 +82,8 @@ public final class Caller {
 
   /** A node has told the current thread that an owner has not returned an inode yet. */
   public static void recallContinues() {
-    Caller caller = CURRENT.get();
-    if (caller != null) {
+    if (CURRENT.isBound()) {
+      Caller caller = CURRENT.get();
       synchronized (caller) {
         caller.recallRounds++;
       }

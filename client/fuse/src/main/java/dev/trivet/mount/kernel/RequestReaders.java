@@ -460,8 +460,7 @@ final class RequestReaders {
       keepReading();
       observer.accept(request);
       if (running.begin(request)) {
-        request.caller().serve();
-        handler.handle(request);
+        request.caller().serve(() -> handler.handle(request));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -473,7 +472,6 @@ final class RequestReaders {
           request.node(),
           e);
     } finally {
-      Caller.served();
       running.end(request);
       if (!request.isAnswered()) {
         request.sendError(Errno.EIO);

@@ -49,15 +49,13 @@ final class RunningRequestsTest {
       running.interrupt(2);
       assertThat(running.begin(lookup.request())).isTrue();
       Caller caller = lookup.request().caller();
-      caller.serve();
 
-      assertThatThrownBy(() -> Caller.await(() -> waitUntilInterrupted(caller)))
+      assertThatThrownBy(() -> caller.call(() -> Caller.await(() -> waitUntilInterrupted(caller))))
           .hasMessage("stopped waiting for another mount");
 
       assertThat(Thread.interrupted()).isFalse();
       await().ignoreExceptions().until(() -> lookup.errno() == Errno.EINTR);
     } finally {
-      Caller.served();
       watcher.interrupt();
     }
   }

@@ -262,26 +262,17 @@ final class Calls {
       this.undo = undo;
     }
 
-    private T runTask() throws IOException, InterruptedException {
-      waits.serve();
-      try {
-        return task.run(() -> isAbandoned);
-      } finally {
-        Caller.served();
-      }
-    }
-
     @Override
     public void run() {
       try {
-        T value = runTask();
+        T value = waits.call(() -> task.run(() -> isAbandoned));
         synchronized (Calls.this) {
           result.complete(value);
         }
         if (isAbandoned) {
           undo.accept(value);
         }
-      } catch (IOException | InterruptedException | RuntimeException | Error e) {
+      } catch (Exception | Error e) {
         result.completeExceptionally(e);
         if (isAbandoned) {
           LOG.debug(getMarker("Calls.abandoned-call-failed"), "an abandoned call failed", e);
