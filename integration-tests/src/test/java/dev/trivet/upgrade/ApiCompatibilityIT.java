@@ -53,6 +53,10 @@ final class ApiCompatibilityIT {
           "dev\\.trivet\\.(?!.*internal\\.)((client|locks|errors|nio|testcontainers)\\..*"
               + "|mount\\.(VolumeMount|Unmount|WriteBudget|kernel\\.MountOptions)(\\$.*)?)");
 
+  /** The changelog has their upgrade step. */
+  private static final Set<String> REMOVED =
+      Set.of("dev.trivet.client.Waiting", "dev.trivet.client.Wholeness");
+
   private static final Pattern MESSAGE =
       Pattern.compile("dev\\.trivet\\.proto\\.(?![a-z.]*internal\\.)[a-z.]*[A-Z][\\w$]*");
 
@@ -220,7 +224,7 @@ final class ApiCompatibilityIT {
   }
 
   private static boolean isPromised(String name) {
-    return API.matcher(name).matches();
+    return API.matcher(name).matches() && !REMOVED.contains(name);
   }
 
   private static String report(List<JApiClass> broken) {

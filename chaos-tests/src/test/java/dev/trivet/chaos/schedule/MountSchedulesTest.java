@@ -27,7 +27,7 @@ final class MountSchedulesTest {
 
   /** These have more threads and longer scripts, and so fewer schedules. */
   private static final EnumSet<Scenario> OF_SESSIONS =
-      EnumSet.range(Scenario.STORED_UNLOCK_AGAINST_WRITE_BACK, Scenario.LOCKS_THROUGH_FAULTS);
+      EnumSet.range(Scenario.SESSION_WITHOUT_REPORTS, Scenario.LOCKS_THROUGH_FAULTS);
 
   @SuppressWarnings("NullAway.Init") // Set before all tests.
   private static Schedules schedules;

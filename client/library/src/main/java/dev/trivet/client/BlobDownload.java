@@ -138,9 +138,6 @@ final class BlobDownload {
   }
 
   private Manifest requireSameVersion(Manifest seen) {
-    if (!versionId.isEmpty() && !versionId.equalsIgnoreCase(Manifests.versionId(seen))) {
-      throw ErrorCode.UNIMPLEMENTED.exception("the node is too old to read versions of " + name());
-    }
     if (manifest != null && manifest.getVersion() != seen.getVersion()) {
       throw ErrorCode.PRECONDITION_FAILED.exception(
           name()

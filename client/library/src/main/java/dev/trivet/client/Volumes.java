@@ -64,14 +64,7 @@ public final class Volumes {
   /** Like {@link #create(String, long, boolean)}, with every option. */
   public VolumeRecord create(CreateVolumeRequest request) {
     requireQuota(request.getQuotaBytes());
-    if (request.hasRoot() || request.getSharing() == Sharing.SHARING_DELEGATED) {
-      return attempts.writeOnce(VolumesGrpc.getCreateVolumeWithRootMethod(), request).getVolume();
-    }
-    var method =
-        request.getFrom().isEmpty()
-            ? VolumesGrpc.getCreateVolumeMethod()
-            : VolumesGrpc.getCloneVolumeMethod();
-    return attempts.writeOnce(method, request).getVolume();
+    return attempts.writeOnce(VolumesGrpc.getCreateVolumeMethod(), request).getVolume();
   }
 
   /**
@@ -133,11 +126,9 @@ public final class Volumes {
 
   /** The volumes in the trash, in the order of their removal. */
   public List<VolumeRecord> trash() {
-    ListVolumesResponse response =
-        attempts.read(
+    return attempts.read(
             VolumesGrpc.getListVolumesMethod(),
-            ListVolumesRequest.newBuilder().setTrash(true).build());
-    return response.getIsTrash() ? response.getVolumesList() : List.of();
+            ListVolumesRequest.newBuilder().setTrash(true).build()).getVolumesList();
   }
 
   /**

@@ -93,8 +93,6 @@ public final class WebConsole {
                   "DeleteVolume",
                   "UndeleteVolume",
                   "PurgeTrash",
-                  "CloneVolume",
-                  "CreateVolumeWithRoot",
                   "Lookup",
                   "ReadDirectory")));
 

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * and each holder sees what all earlier ones wrote.
  */
 final class LockModel {
-  static final String VISITED = "locks of an old mount";
+  static final String VISITED = "locks of a passing mount";
   static final String HANDED_OVER = "a handover with a lock";
   static final String DIED = "a holder that dies";
 
@@ -104,7 +104,7 @@ final class LockModel {
     for (int i = 0; i < EVENTS; i++) {
       World.pause(random.nextInt(40));
       switch (random.nextInt(5)) {
-        case 0 -> visitWithOldMount();
+        case 0 -> visit();
         case 1 -> handOver();
         case 2 -> die();
         default -> elect();
@@ -138,8 +138,8 @@ final class LockModel {
     }
   }
 
-  private void visitWithOldMount() throws InterruptedException {
-    Program program = new Program(world.mount(Protocol.OLD));
+  private void visit() throws InterruptedException {
+    Program program = new Program(world.mount(currentProtocol()));
     program.takeTurn();
     maybeElect(program.mount);
     program.takeTurn();
@@ -147,16 +147,15 @@ final class LockModel {
     world.reachIf(true, VISITED);
   }
 
-  /** A lock is held while its mount goes to a process of the other version, and perhaps back. */
+  /** A lock is held while its mount goes to another process, once or twice. */
   private void handOver() throws InterruptedException {
     Program program =
-        new Program(world.mount(random.nextBoolean() ? Protocol.OLD : Protocol.FRAMES));
+        new Program(world.mount(currentProtocol()));
     Guard guard = anyGuard();
     program.lock(guard, true, true);
     for (int i = random.nextInt(2); i >= 0; i--) {
       program.write(guard);
-      boolean isOld = program.mount.session.protocol == Protocol.OLD;
-      program.mount = world.handOver(program.mount, isOld ? Protocol.FRAMES : Protocol.OLD, inodes);
+      program.mount = world.handOver(program.mount, currentProtocol(), inodes);
       maybeElect(program.mount);
     }
     program.write(guard);

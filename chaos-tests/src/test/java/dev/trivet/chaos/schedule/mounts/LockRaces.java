@@ -31,19 +31,14 @@ final class LockRaces {
    * at first in half of the runs. The periodic write-back runs just before or during some unlocks.
    */
   static void unlockAgainstWriteBack(World world) throws InterruptedException {
-    new LockRaces(world).play(() -> world.mounts(2));
+    new LockRaces(world).play();
   }
 
-  /** The same beside a mount of release 0.4.0, so that the locks are stored. */
-  static void storedUnlockAgainstWriteBack(World world) throws InterruptedException {
-    new LockRaces(world).play(() -> world.mounts(List.of(Protocol.FRAMES, Protocol.OLD)));
-  }
-
-  private void play(Supplier<List<Mount>> mounting) throws InterruptedException {
+  private void play() throws InterruptedException {
     if (world.random.nextBoolean()) {
       world.existingFile(FILE);
     }
-    List<Mount> mounts = mounting.get();
+    List<Mount> mounts = world.mounts(2);
     long inode = mounts.getFirst().create(FILE);
 
     world.race(locking(mounts.get(0), 1), locking(mounts.get(0), 2), locking(mounts.get(1), 3));

@@ -1,5 +1,8 @@
 package dev.trivet.chaos.schedule.mounts;
 
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.errors.Errno;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.schedule.Run;
@@ -60,7 +63,7 @@ final class LockScripts {
   }
 
   /**
-   * A holder is cut off when an epoch begins, by an election or because an old mount joins. No file
+   * A holder is cut off when an election begins an epoch. No file
    * can be locked until it has reported its lock, or has lapsed and is fenced.
    */
   static void missingReport(World world) throws InterruptedException {
@@ -70,12 +73,9 @@ final class LockScripts {
     Mount silent = mounts.getFirst();
     silent.lock(silent.open(FILE), OWNER);
     silent.session.setCutOff(true);
-    boolean isElection = world.random.nextBoolean();
-    Mount asking = isElection ? mounts.getLast() : world.mount(Protocol.OLD);
-    if (isElection) {
-      world.elect();
-      asking.session.disconnect();
-    }
+    Mount asking = mounts.getLast();
+    world.elect();
+    asking.session.disconnect();
     asking.open(FILE);
     asking.open(OTHER);
     boolean returns = world.random.nextBoolean();
@@ -100,6 +100,21 @@ final class LockScripts {
 
     assertThat(asking.tryLock(held, OWNER)).as("the holder's lock has ended").isEqualTo(!returns);
     assertThat(world.hasSession(silent)).as("the holder has its session").isEqualTo(returns);
+  }
+
+  /** The leader does not know the locks of a session of 0.4.0, so it must grant none. */
+  static void sessionWithoutReports(World world) {
+    long inode = world.existingFile(FILE);
+    List<Mount> mounts = world.mounts(List.of(Protocol.OLD, Protocol.FRAMES, Protocol.FRAMES));
+    Mount current = mounts.getLast();
+    current.open(FILE);
+
+    assertThatThrownBy(() -> current.tryLock(inode, OWNER))
+        .isInstanceOfSatisfying(
+            ErrnoException.class, e -> assertThat(e.errno()).isEqualTo(Errno.ENOLCK));
+    mounts.getFirst().unmount();
+
+    assertThat(current.tryLock(inode, OWNER)).as("a lock after that session").isTrue();
   }
 
   /**

@@ -48,7 +48,7 @@ final class MemorySession implements Cluster {
   enum Protocol {
     FRAMES,
     GRPC,
-    /** That of release 0.4.0. */
+    /** gRPC, in a session that cannot report locks, as those of 0.4.0. */
     OLD
   }
 
@@ -172,10 +172,6 @@ final class MemorySession implements Cluster {
   private <Q, A> A attempt(MethodDescriptor<Q, A> method, Q request) {
     Object message = requireNonNull(request);
     world.sent(message);
-    if (protocol == Protocol.OLD) {
-      Object old = OldProtocol.request(message);
-      return (A) OldProtocol.response(exchange(() -> world.leader().call(old)));
-    }
     if (protocol == Protocol.FRAMES) {
       long deadline = System.nanoTime() + ATTEMPT_NANOS;
       if (message instanceof FollowChangesRequest poll && poll.hasAcknowledged()) {

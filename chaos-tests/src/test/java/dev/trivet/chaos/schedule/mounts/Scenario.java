@@ -13,7 +13,7 @@ public enum Scenario {
   FEED_AGAINST_WRITE(FeedRaces::feedAgainstWrite, FeedRaces.OVERTAKEN),
   FSYNC_AGAINST_CHECKPOINT(JournalRaces::fsyncAgainstCheckpoint, JournalRaces.REPLICATED),
   UNLOCK_AGAINST_WRITE_BACK(LockRaces::unlockAgainstWriteBack, LockRaces.WRITTEN_BACK),
-  STORED_UNLOCK_AGAINST_WRITE_BACK(LockRaces::storedUnlockAgainstWriteBack, LockRaces.WRITTEN_BACK),
+  SESSION_WITHOUT_REPORTS(LockScripts::sessionWithoutReports),
   FIRST_RACES_ON_CONNECTIONS(Scenario::playAnyOnConnections),
   MUTATIONS_IN_FLIGHT(CommandRaces::mutationsInFlight, MemorySession.CHAINED),
   WAITERS_IN_ORDER(LockScripts::waitersInOrder, LockScripts.RENEWED),

@@ -47,7 +47,7 @@ public final class MountUpdater {
     return lockSequence.incrementAndGet();
   }
 
-  /** Sends a request for stored locks or for a mode. */
+  /** Sends a request for a mode. */
   public MountUpdateResult request(MountUpdate.Builder update) {
     numbering.lock();
     try {
@@ -67,10 +67,6 @@ public final class MountUpdater {
       acknowledged.accumulateAndGet(update.getAcknowledged(), Math::max);
       return result;
     } catch (TrivetException e) {
-      if (e.code() == ErrorCode.INODE_DELEGATED && update.getLocks().getRangesCount() > 0) {
-        // The caller was killed and has closed the file, which another mount now owns.
-        return MountUpdateResult.newBuilder().setConflict(update.getLocks().getRanges(0)).build();
-      }
       cluster.fence(e);
       throw ErrorCode.SESSION_EXPIRED.exception("the mount is fenced", e);
     }

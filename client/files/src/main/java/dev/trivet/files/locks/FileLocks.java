@@ -197,11 +197,10 @@ public final class FileLocks {
       long end =
           System.nanoTime()
               + (stripe.givenWay.get() == givenWay ? PLACE_RENEWAL : GAVE_WAY_RETRY).toNanos();
-      boolean asksAgain = stripe.givenWay.get() != givenWay;
       synchronized (this) {
         while (events(stripe) == seen
             && !isCancelled.getAsBoolean()
-            && !((asksAgain || granted.isInMemory()) && System.nanoTime() - end >= 0)) {
+            && System.nanoTime() - end < 0) {
           wait(CANCELLATION_CHECK_MILLIS);
         }
       }

@@ -1,5 +1,7 @@
 package dev.trivet.files.locks;
 
+import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.errors.Errno;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -37,8 +39,7 @@ final class GrantedLocks {
       Comparator.comparingLong(LockEpoch::getIndex).thenComparingLong(LockEpoch::getTerm);
 
   private final StoredFiles store;
-  private final LockKeeper stored;
-  private final LockKeeper inMemory;
+  private final MemoryLocks leader;
   private final ReentrantLock reporting = LockOrder.newLock(LockRank.LOCK_REPORTS);
 
   /** By inode. Changed under this object's monitor. */
@@ -55,8 +56,7 @@ final class GrantedLocks {
 
   GrantedLocks(StoredFiles store, MountUpdater updates) {
     this.store = store;
-    this.stored = new StoredLocks(updates);
-    this.inMemory = new MemoryLocks(store, updates);
+    this.leader = new MemoryLocks(store, updates);
   }
 
   /** Empty if the cluster has no lock of the file. */
@@ -70,10 +70,6 @@ final class GrantedLocks {
     return requested.contains(inode) || granted.containsKey(inode);
   }
 
-  boolean isInMemory() {
-    return store.follower().status().getLockEpoch().getTerm() != 0;
-  }
-
   /** Sends an update until it is decided in the epoch for which the mount has reported. */
   MountUpdateResult update(LockUpdate update) {
     boolean isRequested = !update.getIsTest() && requested.add(update.getInode());
@@ -81,9 +77,14 @@ final class GrantedLocks {
     try {
       for (int attempt = 0; ; attempt++) {
         LockEpoch epoch = reportedEpoch();
-        MountUpdateResult result = keeperOf(epoch).update(epoch, update);
-        if (!result.getIsStale() && accept(epoch, update, result)) {
-          return result;
+        if (isInMemory(epoch)) {
+          MountUpdateResult result = leader.update(epoch, update);
+          if (!result.getIsStale() && accept(epoch, update, result)) {
+            return result;
+          }
+        } else if (attempt > 1) {
+          // The last retry has fetched the current epoch.
+          throw new ErrnoException(Errno.ENOLCK);
         }
         prepareRetry(attempt);
       }
@@ -163,17 +164,14 @@ final class GrantedLocks {
                   .setIsHeld(true)
                   .build()));
     }
-    boolean isAccepted = keeperOf(epoch).report(epoch, files);
+    boolean isAccepted = !isInMemory(epoch) || leader.report(epoch, files);
     synchronized (this) {
       isReported = isAccepted && epoch.equals(latest);
     }
     return isAccepted;
   }
 
-  /**
-   * Replaces all locks while no update is running, and reports them. Stored locks that are left out
-   * must be gone already.
-   */
+  /** Replaces all locks while no update is running, and reports them. */
   void replaceAll(Map<Long, List<LockRange>> files) {
     LockEpoch epoch = store.follower().fetchStatus().getLockEpoch();
     reporting.lock();
@@ -196,10 +194,13 @@ final class GrantedLocks {
 
   void endWait(long inode) {
     LockEpoch epoch = reportedEpoch();
-    keeperOf(epoch).endWait(epoch, inode);
+    if (isInMemory(epoch)) {
+      leader.endWait(epoch, inode);
+    }
   }
 
-  private LockKeeper keeperOf(LockEpoch epoch) {
-    return epoch.getTerm() == 0 ? stored : inMemory;
+  /** False while the volume has a session that cannot report locks, as those of 0.4.0. */
+  private static boolean isInMemory(LockEpoch epoch) {
+    return epoch.getTerm() != 0;
   }
 }

@@ -16,12 +16,12 @@ import dev.trivet.proto.sharing.MountUpdateResult;
 import java.util.Iterator;
 import java.util.List;
 
-/** Locks that the leader keeps in its memory. */
-record MemoryLocks(StoredFiles store, MountUpdater updates) implements LockKeeper {
+/** Requests for the locks in the leader's memory. Methods block, and fence the mount if they fail. */
+record MemoryLocks(StoredFiles store, MountUpdater updates) {
   private static final int PAGE_BYTES = 256 << 10;
 
-  @Override
-  public MountUpdateResult update(LockEpoch epoch, LockUpdate update) {
+  /** The result has {@code is_stale} if the update must be repeated, perhaps in another epoch. */
+  MountUpdateResult update(LockEpoch epoch, LockUpdate update) {
     LocksResponse response;
     try {
       boolean wantsContent = !update.getIsHeld() && !update.getIsTest();
@@ -49,8 +49,8 @@ record MemoryLocks(StoredFiles store, MountUpdater updates) implements LockKeepe
         : MountUpdateResult.newBuilder().setIsStale(true).build();
   }
 
-  @Override
-  public boolean report(LockEpoch epoch, List<LockUpdate> files) {
+  /** Names all locks that the mount holds. Returns false if that must be repeated. */
+  boolean report(LockEpoch epoch, List<LockUpdate> files) {
     Iterator<LockUpdate> rest = files.iterator();
     long first = 0;
     do {
@@ -74,9 +74,8 @@ record MemoryLocks(StoredFiles store, MountUpdater updates) implements LockKeepe
     return true;
   }
 
-  /** If this is lost, the place expires by itself. */
-  @Override
-  public void endWait(LockEpoch epoch, long inode) {
+  /** Leaves the waiters for a file. If this is lost, the place expires by itself. */
+  void endWait(LockEpoch epoch, long inode) {
     var _ = call(request(epoch).setWaitEnded(inode));
   }
 

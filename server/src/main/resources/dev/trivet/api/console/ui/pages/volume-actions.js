@@ -68,8 +68,7 @@ export function createVolume() {
       const schedule = parseSchedule(values);
       const root = parseRoot(values);
       const sharing = values.shared && values.sharing === DELEGATED ? DELEGATED : undefined;
-      const method = root || sharing ? "Volumes/CreateVolumeWithRoot" : "Volumes/CreateVolume";
-      const { volume } = await call(method, {
+      const { volume } = await call("Volumes/CreateVolume", {
         name: values.name.trim(),
         quotaBytes: parseSize(values.quota),
         shared: Boolean(values.shared),
@@ -185,7 +184,7 @@ export function cloneVolume(from) {
     fields: [{ ...NAME_FIELD, label: "Name of the clone" }],
     action: "Clone",
     async submit({ name }) {
-      const { volume } = await call("Volumes/CloneVolume", { name: name.trim(), from });
+      const { volume } = await call("Volumes/CreateVolume", { name: name.trim(), from });
       navigate("volume", { name: volume.name });
       return `Created ${volume.name}.`;
     },
