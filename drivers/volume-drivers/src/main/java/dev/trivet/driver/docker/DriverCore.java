@@ -98,7 +98,7 @@ public final class DriverCore implements AutoCloseable {
 
   /** Whether the volume has a mount that works or is still being resumed. */
   public boolean isServed(String volume) {
-    return !"".equals(mounts.mountedAt(volume));
+    return mounts.isServed(volume);
   }
 
   public void addMetrics(MetricsPage page) {

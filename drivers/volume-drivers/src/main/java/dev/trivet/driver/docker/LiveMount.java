@@ -1,5 +1,6 @@
 package dev.trivet.driver.docker;
 
+import java.util.concurrent.Future;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -17,6 +18,17 @@ import org.jspecify.annotations.Nullable;
  * is set, no user is added.
  */
 final class LiveMount {
+  /** A mount passes through these in order, and may leave some out. */
+  enum State {
+    OPENING,
+    /** It is being taken over from the previous driver. */
+    RESUMING,
+    OPEN,
+    /** It is fenced, or was unmounted by another program. */
+    DEAD,
+    CLOSING
+  }
+
   final String volume;
   final Path directory;
 
@@ -46,8 +58,35 @@ final class LiveMount {
     this.directory = directory;
   }
 
-  boolean isOpen() {
-    return opening.isDone() && !opening.isCompletedExceptionally();
+  /** Reads the system's mount table, to tell an open mount from a dead one. */
+  State state() {
+    if (closing != null) {
+      return State.CLOSING;
+    }
+    if (!wasOpened()) {
+      return isResumed ? State.RESUMING : State.OPENING;
+    }
+    return opened().isAlive() ? State.OPEN : State.DEAD;
+  }
+
+  /** Whether it is open or dead. Cheaper than {@link #state}. */
+  boolean isMounted() {
+    return wasOpened() && closing == null;
+  }
+
+  /** Whether it works, or will when it is resumed. */
+  boolean isServed() {
+    State state = state();
+    return state == State.OPEN || state == State.RESUMING;
+  }
+
+  boolean wasOpened() {
+    return opening.state() == Future.State.SUCCESS;
+  }
+
+  /** Only if it {@link #wasOpened}. */
+  OpenMount opened() {
+    return opening.resultNow();
   }
 
   boolean hasUsers() {
@@ -81,12 +120,12 @@ final class LiveMount {
 
   /** Whether it is open and has users, but none for which an Unmount is certain to come. */
   boolean mayBeAbandoned() {
-    return isOpen() && hasUsers() && doubtfulUsers.containsAll(users.keySet());
+    return wasOpened() && hasUsers() && doubtfulUsers.containsAll(users.keySet());
   }
 
   void saveUsers() {
-    if (isOpen()) {
-      opening.join().saveUsers(users);
+    if (wasOpened()) {
+      opened().saveUsers(users);
     }
   }
 
@@ -121,27 +160,26 @@ final class LiveMount {
 
   /** See {@link VolumeStatus#MOUNTED_AT}. */
   @Nullable String mountedAt() {
-    if (isResumed && !opening.isDone()) {
-      return null;
-    }
-    return closing == null && isOpen() && opening.join().isAlive()
-        ? Instant.ofEpochMilli(opening.join().mountedMillis()).toString()
-        : "";
+    return switch (state()) {
+      case OPEN -> Instant.ofEpochMilli(opened().mountedMillis()).toString();
+      case RESUMING -> null;
+      case OPENING, DEAD, CLOSING -> "";
+    };
   }
 
-  /** A description for display. */
-  String state() {
-    if (closing != null) {
-      return isOpen() && opening.join().isWaitingForRoom()
-          ? "being unmounted, once the disks have room for what was written"
-          : "being unmounted";
-    }
-    if (!isOpen()) {
-      return isResumed ? "being resumed" : "being mounted";
-    }
-    return opening.join().isAlive()
-        ? "mounted"
-        : "dead: this server was fenced, or the volume was unmounted externally; the next"
-            + " mount recreates it";
+  /** The state, for display. */
+  String describe() {
+    return switch (state()) {
+      case OPENING -> "being mounted";
+      case RESUMING -> "being resumed";
+      case OPEN -> "mounted";
+      case DEAD ->
+          "dead: this server was fenced, or the volume was unmounted externally; the next"
+              + " mount recreates it";
+      case CLOSING ->
+          wasOpened() && opened().isWaitingForRoom()
+              ? "being unmounted, once the disks have room for what was written"
+              : "being unmounted";
+    };
   }
 }

@@ -90,19 +90,19 @@ final class LiveMounts {
       synchronized (this) {
         requireRunning();
         mount = byVolume.computeIfAbsent(volume, _ -> begin(volume, with == null ? opener : with));
-        if (mount.closing == null && mount.isOpen()) {
-          if (mount.opening.join().isAlive()) {
+        switch (mount.state()) {
+          case OPEN -> {
             if (!mayJoin.test(mount.userIds())) {
               return null;
             }
             mount.addUser(id);
             return mount.directory;
           }
-          LOG.warn(
-              getMarker("LiveMounts.the-mount-of-volume-is-dead-it-is-made-anew"),
-              "the mount of volume {} is dead; mounting it again",
-              volume);
-          var _ = beginClosing(mount);
+          case DEAD -> {
+            LOG.warn("the mount of volume {} is dead; mounting it again", volume);
+            var _ = beginClosing(mount);
+          }
+          case OPENING, RESUMING, CLOSING -> {}
         }
         closing = mount.closing;
       }
@@ -133,7 +133,7 @@ final class LiveMounts {
 
   /** Ends a mount whatever its users. One that is still being made ends after the grace period. */
   void unmountAll(String volume, CallDeadline deadline) {
-    closeIf(volume, deadline, mount -> mount.isOpen() || mount.isResumed);
+    closeIf(volume, deadline, mount -> mount.wasOpened() || mount.isResumed);
   }
 
   /**
@@ -146,11 +146,11 @@ final class LiveMounts {
         volume,
         deadline,
         mount -> {
-          if (mount.isOpen() && mount.hasUsers()) {
+          if (mount.wasOpened() && mount.hasUsers()) {
             throw ErrorCode.VOLUME_IN_USE.exception(
                 "volume " + volume + " has " + mount.countUsers() + " users on this server");
           }
-          return mount.isOpen();
+          return mount.wasOpened();
         });
   }
 
@@ -170,7 +170,7 @@ final class LiveMounts {
   /** Where a volume is mounted, or empty. */
   synchronized String directoryOf(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount != null && mount.closing == null && mount.isOpen()
+    return mount != null && mount.isMounted()
         ? mount.directory.toString()
         : "";
   }
@@ -178,27 +178,27 @@ final class LiveMounts {
   /** The state of the volume's mount on this server, for display; null if there is none. */
   synchronized @Nullable String stateOf(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount == null ? null : mount.state();
+    return mount == null ? null : mount.describe();
   }
 
   void addMetrics(MetricsPage page) {
     List<LiveMount> open;
     synchronized (this) {
-      open = byVolume.values().stream().filter(LiveMount::isOpen).toList();
+      open = byVolume.values().stream().filter(LiveMount::wasOpened).toList();
     }
     page.gauge("trivet_driver_mounts", "Volumes that are mounted on this server.", open.size());
     page.counter("trivet_driver_mount_failures_total", "Failed attempts to mount.", failures.get());
     open.stream()
         .sorted(Comparator.comparing(mount -> mount.volume))
         .limit(MAX_NAMED_MOUNTS)
-        .forEach(mount -> mount.opening.join().addMetrics(page));
+        .forEach(mount -> mount.opened().addMetrics(page));
   }
 
   /** The session ids of the open mounts, by volume. */
   synchronized Map<String, Long> sessionIds() {
     return byVolume.values().stream()
-        .filter(mount -> mount.isOpen() && mount.closing == null)
-        .collect(toMap(mount -> mount.volume, mount -> mount.opening.join().sessionId()));
+        .filter(mount -> mount.isMounted())
+        .collect(toMap(mount -> mount.volume, mount -> mount.opened().sessionId()));
   }
 
   /** How many ids use the volume here. */
@@ -210,17 +210,18 @@ final class LiveMounts {
   /** The ids that use the volume's mount, unless that is dead. */
   synchronized Set<String> liveUsersOf(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount == null || "".equals(mount.mountedAt()) ? Set.of() : mount.userIds();
+    return mount != null && mount.isServed() ? mount.userIds() : Set.of();
+  }
+
+  synchronized boolean isServed(String volume) {
+    LiveMount mount = byVolume.get(volume);
+    return mount != null && mount.isServed();
   }
 
   /** Whether the volume has a working mount here that keeps other servers out. */
   synchronized boolean isExclusive(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount != null
-        && mount.isOpen()
-        && mount.closing == null
-        && mount.opening.join().isAlive()
-        && !mount.opening.join().isShared();
+    return mount != null && mount.state() == LiveMount.State.OPEN && !mount.opened().isShared();
   }
 
   /** See {@link VolumeStatus#MOUNTED_AT}. */
@@ -255,7 +256,7 @@ final class LiveMounts {
       doubtful = byVolume.values().stream().filter(LiveMount::mayBeAbandoned).toList();
     }
     for (LiveMount mount : doubtful) {
-      boolean isInContainer = mount.opening.join().mayBeInContainer();
+      boolean isInContainer = mount.opened().mayBeInContainer();
       synchronized (this) {
         if (isInContainer) {
           mount.usedNanos = System.nanoTime();
@@ -275,8 +276,8 @@ final class LiveMounts {
   synchronized List<OpenMount> stopMounting() {
     isStopping = true;
     return byVolume.values().stream()
-        .filter(mount -> mount.isOpen() && mount.hasUsers())
-        .map(mount -> mount.opening.join())
+        .filter(mount -> mount.wasOpened() && mount.hasUsers())
+        .map(mount -> mount.opened())
         .toList();
   }
 
@@ -311,7 +312,7 @@ final class LiveMounts {
   /** Whether an unmount has data for which the cluster has no room yet. */
   synchronized boolean isWaitingForRoom() {
     return byVolume.values().stream()
-        .anyMatch(mount -> mount.isOpen() && mount.opening.join().isWaitingForRoom());
+        .anyMatch(mount -> mount.wasOpened() && mount.opened().isWaitingForRoom());
   }
 
   /**
@@ -323,7 +324,7 @@ final class LiveMounts {
     synchronized (this) {
       all =
           byVolume.values().stream()
-              .filter(mount -> mount.isOpen() && !mount.opening.join().isSuspended())
+              .filter(mount -> mount.wasOpened() && !mount.opened().isSuspended())
               .map(this::beginClosing)
               .toList();
     }
