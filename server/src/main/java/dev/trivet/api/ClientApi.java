@@ -1,5 +1,6 @@
 package dev.trivet.api;
 
+import java.util.stream.Stream;
 import dev.trivet.api.accesskeys.AccessKeysService;
 import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.accesskeys.SecretKeys;
@@ -104,16 +105,35 @@ public final class ClientApi implements AutoCloseable {
   /** Shorter than etcd's ten minutes, which is longer than many clusters retain their history. */
   public static final Duration WATCH_IDLE = Duration.ofMinutes(1);
 
-  private final PortServices served;
-  private final FrameRouter frames;
-  private final WebConsole console;
-  private final WatchService watches;
+  private final Layers layers;
+  private final KnownLeader leader;
+  private final LeaderRequirement requirement;
+  private final Headers headers;
+  private final LeaderWait leaderWait = new LeaderWait();
+
+  /** Rejects what needs space while a member is full, and waits for a leader. */
+  private final RetryingCommandLog retrying;
+
+  /** Adds the caller to each command, so that apply checks its permissions. */
+  private final CommandLog signed;
+
+  private final CommandLog signedRetrying;
   private final Authentication authentication;
+  private final AuthInterceptor guard;
   private final Monitoring monitoring;
-  private final WebhookDispatcher webhooks;
+  private final CopyGuard copies;
+  private final MemberReports reports;
+  private final SpaceMonitor space;
+  private final SecretKeys secretKeys;
   private final ObjectStore objects;
+  private final AdminService admin;
+  private final WatchService watches;
+  private final WebhookDispatcher webhooks;
+  private final FrameRouter frames;
   private final Credentials accessKeys;
-  private final Runnable endTimeouts;
+  private final PortServices served;
+  private final WebConsole console;
+  private Runnable endTimeouts = () -> {};
 
   /**
    * The API's dependencies. The caller owns them, and they outlive the API.
@@ -154,27 +174,34 @@ public final class ClientApi implements AutoCloseable {
       SteadyClock clock,
       InstantSource wallClock) {}
 
-  private ClientApi(
-      PortServices served,
-      WebConsole console,
-      WatchService watches,
-      Authentication authentication,
-      Monitoring monitoring,
-      WebhookDispatcher webhooks,
-      ObjectStore objects,
-      Credentials accessKeys,
-      FrameRouter frames,
-      Runnable endTimeouts) {
-    this.endTimeouts = endTimeouts;
-    this.frames = frames;
-    this.accessKeys = accessKeys;
-    this.objects = objects;
-    this.monitoring = monitoring;
-    this.webhooks = webhooks;
-    this.authentication = authentication;
-    this.served = served;
-    this.console = console;
-    this.watches = watches;
+  private ClientApi(Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
+    this.layers = layers;
+    leader = new KnownLeader(layers.log());
+    requirement = new LeaderRequirement(leader);
+    headers = new Headers(layers.clusterId(), layers.self(), leader);
+    NoSpaceFilter spaceFilter = new NoSpaceFilter(layers.log(), layers.isFull());
+    retrying = new RetryingCommandLog(layers.log(), spaceFilter::propose, leaderWait);
+    authentication = new Authentication(layers.tokens(), layers.access(), retrying, layers.store(), layers.clock(), layers.wallClock());
+    guard = authentication.guard();
+    signed = guard.signing(layers.log());
+    signedRetrying = guard.signing(retrying);
+    monitoring = new Monitoring(monitored(layers), guard);
+    monitoring.add(page -> page.counter("etcd_server_proposals_failed_total", "Proposals that failed.", leaderWait.failedWrites()));
+    watches = new WatchService(layers.hub(), layers.events(), requirement, headers, watchIdle, guard);
+    copies = CopyGuard.batched(retrying, layers.membership(), layers.store(), layers.peers(), layers.extents()::presentAmong);
+    reports = new MemberReports(layers.peers(), layers.self(), layers.report());
+    space = new SpaceMonitor(layers.report().disk(), () -> this.reports.of(layers.peers().others()).values(), layers.extents()::spreadRoom);
+    secretKeys = new SecretKeys(layers.accessKeySecret(), new SecureRandom());
+    accessKeys = new StoredCredentials(retrying, layers.store(), secretKeys, layers.clock());
+    objects = new ObjectStore(retrying, layers.store(), layers.extents(), space, layers.clock(), layers.access());
+    admin = new AdminService(signed, layers.membership(), layers.store(), layers.extents(), reports, space, copies, about(layers), guard);
+    admin.checkAccessKeys(secretKeys::countUnusable);
+    webhooks = new WebhookDispatcher(layers.log(), layers.store(), layers.accessKeySecret(), admin::statusForRoot, runner);
+    monitoring.add(webhooks);
+    frames = new FrameRouter(layers.self(), guard);
+    List<ServerInterceptor> interceptors = interceptors();
+    served = portServices(locks, interceptors);
+    console = webConsole(interceptors);
   }
 
   /**
@@ -182,227 +209,99 @@ public final class ClientApi implements AutoCloseable {
    *
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    */
-  public static ClientApi open(
-      Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
-    KnownLeader leader = new KnownLeader(layers.log());
-    LeaderRequirement requirement = new LeaderRequirement(leader);
-    Headers headers = new Headers(layers.clusterId(), layers.self(), leader);
-    LeaderWait leaderWait = new LeaderWait();
-    NoSpaceFilter sparing = new NoSpaceFilter(layers.log(), layers.isFull());
-    RetryingCommandLog unsigned =
-        new RetryingCommandLog(layers.log(), sparing::propose, leaderWait);
-    Authentication authentication =
-        new Authentication(
-            layers.tokens(),
-            layers.access(),
-            unsigned,
-            layers.store(),
-            layers.clock(),
-            layers.wallClock());
-    AuthInterceptor authInterceptor = authentication.guard();
-    Monitoring monitoring = new Monitoring(monitored(layers), authInterceptor);
-    monitoring.add(page ->
-        page.counter(
-            "etcd_server_proposals_failed_total",
-            "Proposals that failed.",
-            leaderWait.failedWrites()));
-    WatchService watches =
-        new WatchService(
-            layers.hub(), layers.events(), requirement, headers, watchIdle, authInterceptor);
-    CommandLog log = authInterceptor.signing(layers.log());
-    CommandLog patient = authInterceptor.signing(unsigned);
-    CommandLog volumeLog =
-        authInterceptor.signing(new JournalAwareLog(layers.log(), layers.membership()));
-    KeyService keys =
-        new KeyService(patient, layers.store(), headers, layers.limits(), authInterceptor);
-    LeaseService leases =
-        new LeaseService(
-            patient,
-            leaderWait,
-            layers.store(),
-            headers,
-            layers.lessor(),
-            authInterceptor,
-            requirement);
-    KeyCalls calls = new KeyCalls(keys, leases, authInterceptor);
-    AuthService auth = new AuthService(patient, layers.store(), headers, authentication);
-    CopyGuard copies =
-        CopyGuard.batched(
-            unsigned,
-            layers.membership(),
-            layers.store(),
-            layers.peers(),
-            layers.extents()::presentAmong);
-    ClusterService cluster =
-        new ClusterService(
-            patient,
-            layers.membership(),
-            copies,
-            layers.store(),
-            headers,
-            layers.schemes(),
-            new SecureRandom());
-    MaintenanceService maintenance =
-        new MaintenanceService(
-            unsigned,
-            layers.membership(),
-            layers.store(),
-            layers.self(),
-            leader,
-            headers,
-            new Snapshots(
-                unsigned,
-                layers.store(),
-                headers,
-                layers.clusterId(),
-                layers.wallClock(),
-                new SecureRandom()),
-            layers.quotaBytes(),
-            authInterceptor);
-    MemberReports reports = new MemberReports(layers.peers(), layers.self(), layers.report());
-    SpaceMonitor space =
-        new SpaceMonitor(
-            layers.report().disk(),
-            () -> reports.of(layers.peers().others()).values(),
-            layers.extents()::spreadRoom);
-    SecretKeys secretKeys = new SecretKeys(layers.accessKeySecret(), new SecureRandom());
-    ObjectStore objects =
-        new ObjectStore(
-            unsigned, layers.store(), layers.extents(), space, layers.clock(), layers.access());
-    AdminService admin = admin(layers, log, reports, space, copies, authInterceptor);
-    admin.checkAccessKeys(secretKeys::countUnusable);
-    WebhookDispatcher webhooks =
-        new WebhookDispatcher(
-            layers.log(), layers.store(), layers.accessKeySecret(), admin::statusForRoot, runner);
-    monitoring.add(webhooks);
-    FrameRouter frames = new FrameRouter(layers.self(), authInterceptor);
-    new FramedReads(layers.log(), layers.store(), layers.extents())
-        .register(frames, monitoring.requests());
-    VolumesService volumes =
-        new VolumesService(
-            volumeLog,
-            layers.store(),
-            layers.extents(),
-            space,
-            new SecureRandom(),
-            authInterceptor,
-            layers.featureLevel());
-    FramedUploads.register(frames, volumes, monitoring.requests());
-    SharedMountsService mounts =
-        new SharedMountsService(log, layers.store(), layers.hub().mountSignals(), authInterceptor);
-    MountSessionsService sessions = new MountSessionsService(mounts, locks);
-    new FramedSessions(volumes, mounts, sessions, monitoring.requests()).register(frames);
-    List<BindableService> services =
-        List.of(
-            keys,
-            leases,
-            watches,
-            new LockService(calls, layers.hub()),
-            new ElectionService(calls, layers.hub(), headers, requirement),
-            cluster,
-            maintenance,
-            auth,
-            monitoring.service(),
-            PolicyContext.around(webhooks.service(patient, objects, authInterceptor)),
-            PolicyContext.around(new BlobsService(log, objects, authInterceptor)),
-            PolicyContext.around(
-                new ObjectsService(
-                    log, objects, authInterceptor, layers.limits(), headers::complete)),
-            PolicyContext.around(new TransfersService(log, objects, authInterceptor)),
-            new VolumeSnapshotsService(volumeLog, layers.store(), authInterceptor),
-            volumes,
-            mounts,
-            sessions,
-            admin,
-            new BackupsService(
-                patient,
-                layers.store(),
-                layers.extents(),
-                space,
-                authInterceptor,
-                about(layers),
-                new PortableKeys(secretKeys)),
-            new StandbyService(
-                patient, layers.store(), space, new PortableKeys(secretKeys), layers.wallClock()),
-            new SurvivalService(patient, layers.store(), authInterceptor, layers.wallClock()),
-            new ErasureService(
-                patient, layers.store(), layers.extents(), layers.membership(), reports),
-            new SettingsService(patient, layers.membership(), layers.store(), reports),
-            new StorageAccessService(patient, layers.store(), authInterceptor),
-            new AccessKeysService(patient, layers.store(), secretKeys, authInterceptor),
-            new HealthStatusManager().getHealthService());
-    Map<String, HttpHandler> handlers = new HashMap<>();
-    handlers.putAll(JsonGateway.handlers());
-    handlers.putAll(
-        HealthPages.handlers(
-            layers.log(),
-            layers.store(),
-            layers.report()::extentsToCopy,
-            monitoring::scrape,
-            MaintenanceService.ETCD_VERSION,
-            NodeReportService.version()));
-    List<ServerInterceptor> interceptors =
-        List.of(
-            new LeaderNaming(leader),
-            new FailureTexts(leader),
-            new LearnerInterceptor(restriction(layers, copies)),
-            requirement,
-            authInterceptor,
-            new BackupPacing(layers.extents()::giveWay),
-            new RequestIds());
-    WebConsole console =
-        new WebConsole(
-            List.of(
-                new ConsoleService(
-                    admin::currentStatus,
-                    layers.store(),
-                    authInterceptor,
-                    layers.s3Port(),
-                    layers.wallClock()),
-                BucketSettingsService.create(objects, authInterceptor)),
-            authInterceptor::isOn,
-            layers.membership()::members,
-            layers.clusterId(),
-            monitoring.around("console", interceptors));
-    watches.start(runner);
-    monitoring.exportStatus(admin::currentStatus);
-    monitoring.start(runner);
-    webhooks.start();
-    return new ClientApi(
-        new PortServices(
-                services,
-                monitoring.around("grpc", interceptors),
-                handlers,
-                JsonGateway.conversations(services, monitoring.around("json", interceptors)))
-            .withFrames((FrameService) frames),
-        console,
-        watches,
-        authentication,
-        monitoring,
-        webhooks,
-        objects,
-        new StoredCredentials(unsigned, layers.store(), secretKeys, layers.clock()),
-        frames,
-        Calls.startTimeouts(runner));
+  public static ClientApi open(Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
+    ClientApi api = new ClientApi(layers, locks, runner, watchIdle);
+    api.watches.start(runner);
+    api.monitoring.exportStatus(api.admin::currentStatus);
+    api.monitoring.start(runner);
+    api.webhooks.start();
+    api.endTimeouts = Calls.startTimeouts(runner);
+    return api;
   }
 
-  private static AdminService admin(
-      Layers layers,
-      CommandLog log,
-      MemberReports reports,
-      SpaceMonitor space,
-      CopyGuard copies,
-      AuthInterceptor authInterceptor) {
-    return new AdminService(
-        log,
-        layers.membership(),
-        layers.store(),
-        layers.extents(),
-        reports,
-        space,
-        copies,
-        about(layers),
-        authInterceptor);
+  private PortServices portServices(LockDecisions locks, List<ServerInterceptor> interceptors) {
+    List<BindableService> services =
+        Stream.of(etcdServices(), objectServices(), volumeServices(locks), adminServices()).flatMap(List::stream).toList();
+    Map<String, HttpHandler> handlers = new HashMap<>(JsonGateway.handlers());
+    handlers.putAll(
+        HealthPages.handlers(layers.log(), layers.store(), layers.report()::extentsToCopy, monitoring::scrape, MaintenanceService.ETCD_VERSION, NodeReportService.version()));
+    return new PortServices(services, monitoring.around("grpc", interceptors), handlers, JsonGateway.conversations(services, monitoring.around("json", interceptors)))
+        .withFrames((FrameService) frames);
+  }
+
+  private List<BindableService> etcdServices() {
+    Store store = layers.store();
+    KeyService keys = new KeyService(signedRetrying, store, headers, layers.limits(), guard);
+    LeaseService leases = new LeaseService(signedRetrying, leaderWait, store, headers, layers.lessor(), guard, requirement);
+    KeyCalls calls = new KeyCalls(keys, leases, guard);
+    Snapshots snapshots = new Snapshots(retrying, store, headers, layers.clusterId(), layers.wallClock(), new SecureRandom());
+    return List.of(
+        keys,
+        leases,
+        watches,
+        new LockService(calls, layers.hub()),
+        new ElectionService(calls, layers.hub(), headers, requirement),
+        new ClusterService(signedRetrying, layers.membership(), copies, store, headers, layers.schemes(), new SecureRandom()),
+        new MaintenanceService(retrying, layers.membership(), store, layers.self(), leader, headers, snapshots, layers.quotaBytes(), guard),
+        new AuthService(signedRetrying, store, headers, authentication));
+  }
+
+  private List<BindableService> objectServices() {
+    return List.of(
+        PolicyContext.around(webhooks.service(signedRetrying, objects, guard)),
+        PolicyContext.around(new BlobsService(signed, objects, guard)),
+        PolicyContext.around(new ObjectsService(signed, objects, guard, layers.limits(), headers::complete)),
+        PolicyContext.around(new TransfersService(signed, objects, guard)));
+  }
+
+  /** Also registers the frames of mounts. */
+  private List<BindableService> volumeServices(LockDecisions locks) {
+    Store store = layers.store();
+    CommandLog signedJournalAware = guard.signing(new JournalAwareLog(layers.log(), layers.membership()));
+    VolumesService volumes = new VolumesService(signedJournalAware, store, layers.extents(), space, new SecureRandom(), guard, layers.featureLevel());
+    SharedMountsService mounts = new SharedMountsService(signed, store, layers.hub().mountSignals(), guard);
+    MountSessionsService sessions = new MountSessionsService(mounts, locks);
+    new FramedReads(layers.log(), store, layers.extents()).register(frames, monitoring.requests());
+    FramedUploads.register(frames, volumes, monitoring.requests());
+    new FramedSessions(volumes, mounts, sessions, monitoring.requests()).register(frames);
+    return List.of(new VolumeSnapshotsService(signedJournalAware, store, guard), volumes, mounts, sessions);
+  }
+
+  private List<BindableService> adminServices() {
+    Store store = layers.store();
+    return List.of(
+        admin,
+        monitoring.service(),
+        new BackupsService(signedRetrying, store, layers.extents(), space, guard, about(layers), new PortableKeys(secretKeys)),
+        new StandbyService(signedRetrying, store, space, new PortableKeys(secretKeys), layers.wallClock()),
+        new SurvivalService(signedRetrying, store, guard, layers.wallClock()),
+        new ErasureService(signedRetrying, store, layers.extents(), layers.membership(), reports),
+        new SettingsService(signedRetrying, layers.membership(), store, reports),
+        new StorageAccessService(signedRetrying, store, guard),
+        new AccessKeysService(signedRetrying, store, secretKeys, guard),
+        new HealthStatusManager().getHealthService());
+  }
+
+  private List<ServerInterceptor> interceptors() {
+    return List.of(
+        new LeaderNaming(leader),
+        new FailureTexts(leader),
+        new LearnerInterceptor(restriction(layers, copies)),
+        requirement,
+        guard,
+        new BackupPacing(layers.extents()::giveWay),
+        new RequestIds());
+  }
+
+  private WebConsole webConsole(List<ServerInterceptor> interceptors) {
+    return new WebConsole(
+        List.of(
+            new ConsoleService(admin::currentStatus, layers.store(), guard, layers.s3Port(), layers.wallClock()),
+            BucketSettingsService.create(objects, guard)),
+        guard::isOn,
+        layers.membership()::members,
+        layers.clusterId(),
+        monitoring.around("console", interceptors));
   }
 
   /**
