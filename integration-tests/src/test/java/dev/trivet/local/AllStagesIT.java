@@ -26,9 +26,12 @@ final class AllStagesIT {
     Files.copy(
         Path.of("../trivet"),
         Files.createDirectory(directory.resolve("checkout")).resolve("trivet"));
+    Files.copy(
+        Path.of("../deploy/checkout.sh"),
+        Files.createDirectory(directory.resolve("checkout/deploy")).resolve("checkout.sh"));
     run(
         """
-        mkdir bin chaos-tests deploy
+        mkdir bin chaos-tests
         touch deploy/delete-stale-classes
         echo 'echo integration AIT BIT; echo lab short-runs' >chaos-tests/stages
         echo 'echo maven >>../started; echo "$@" >../arguments; exit 1' >bin/mvn
