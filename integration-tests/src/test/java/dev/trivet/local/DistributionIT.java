@@ -1,5 +1,8 @@
 package dev.trivet.local;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.DirectoryStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -76,13 +79,40 @@ final class DistributionIT {
   }
 
   @Test
-  void theLauncherUsesTheArchivesRuntimeOnlyOnItsArchitecture() throws Exception {
+  void anArchiveUsesItsOwnRuntimeAndRunsOnlyOnItsArchitecture() throws Exception {
     TestDistribution.install(home);
     Path runtime = Files.createDirectory(home.toRealPath().resolve("runtime"));
 
     assertThat(run("uname -m >runtime/machine; ./trivet java-home")).isEqualTo(runtime.toString());
-    assertThat(run("echo s390x >runtime/machine; ./trivet java-home"))
-        .isEqualTo(System.getProperty("java.home"));
+    assertThat(run("echo s390x >runtime/machine; ./trivet version; echo exit $?"))
+        .contains("this archive is for s390x")
+        .endsWith("exit 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x86_64," + X86_64, "aarch64," + ARM64})
+  void theShippedLibrariesHaveOnlyTheirOwnNativeCode(String name, int machine) throws IOException {
+    Path script = Path.of("../deploy/copy-libraries").toRealPath();
+
+    assertThat(run("'%s' '%s' lib %s".formatted(script, TestDistribution.LIBRARIES.toRealPath(), name)))
+        .isEmpty();
+
+    List<Integer> machines = new ArrayList<>();
+    try (DirectoryStream<Path> jars =
+        Files.newDirectoryStream(home.resolve("lib"), "{conscrypt,netty,rocksdb,zstd}*.jar")) {
+      for (Path jar : jars) {
+        try (ZipFile zip = new ZipFile(jar.toFile())) {
+          for (ZipEntry entry : Collections.list(zip.entries())) {
+            if (entry.getName().matches(".*\\.(so|dll|dylib|jnilib)")) {
+              machines.add(machine(zip, entry));
+            }
+          }
+        }
+      }
+    }
+    assertThat(machines).containsExactly(machine, machine, machine);
+    assertThat(run("od -An -tu1 -j%d -N1 lib/native/*".formatted(MACHINE_OFFSET)))
+        .isEqualTo(Integer.toString(machine));
   }
 
   @Test
