@@ -36,7 +36,8 @@ jobs:
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/prepare-cgroups && .ci/run ${{ matrix.stages }}
         env:
-          # A new machine has no records, so all areas are due, and their job has the time for all.
+          CI_BASE: ${{ github.event.pull_request.base.sha }}
+          # A new machine has no records, so all other areas are due, and their job has the time for all.
           CI_SECONDS: 5100
 
   # Each night has a new seed. On Sundays it is one of all tests.

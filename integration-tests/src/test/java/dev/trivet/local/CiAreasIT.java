@@ -25,7 +25,7 @@ final class CiAreasIT {
 
   private static final String FUNCTIONS =
       """
-      export TESTS='echo Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'
+      export CI_BASE=HEAD TESTS='echo Tests run: 1, Failures: 0, Errors: 0, Skipped: 0'
       commit() { git add . && git -c user.name=test -c user.email=test@example.com commit -qm test; }
       change() { mkdir -p "$(dirname "$1")" && echo changed >>"$1"; }
       due() { .ci/areas due | cut -d ' ' -f 1 | sort; }
@@ -47,7 +47,7 @@ final class CiAreasIT {
               change m/src/main/java/dev/trivet/$area/Code.java
               change m/src/test/java/dev/trivet/$area/QuickTest.java
               echo '@Tag("system")' >m/src/test/java/dev/trivet/$area/SlowIT.java
-              printf 'area %s 100\\n  tests %s/*\\n' $area $area >>.ci/areas.txt
+              printf 'area %s 100\\n  tests %s/*\\n  own %s\\n' $area $area $area >>.ci/areas.txt
             done
             printf 'code %s\\n' 'a a' 'b b c' /*IT.java /*.md '/used.md c' >>.ci/areas.txt
             printf '#!/bin/bash\\necho "$@"; eval "$TESTS"\\n' >trivet
@@ -70,8 +70,35 @@ final class CiAreasIT {
     "used.md, c"
   })
   void aChangeSelectsTheAreasThatCanDependOnIt(String file, String areas) throws Exception {
-    assertThat(run("pass; change %s; due | xargs; commit; due | xargs".formatted(file)))
+    assertThat(run("pass; change %s; (.ci/areas changed; due) | sort | xargs; commit; due | xargs".formatted(file)))
         .containsExactly(areas, areas);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "m/src/main/java/dev/trivet/a/Code.java, a, b c",
+    "m/src/test/java/dev/trivet/b/SlowIT.java, b, a c",
+    "pom.xml, '', a b c"
+  })
+  void anAreaWhoseOwnFilesHaveChangedIsNotOptional(String file, String changed, String optional)
+      throws Exception {
+    String script =
+        """
+        report() { .ci/areas changed | xargs; .ci/areas optional | cut -d / -f 3 | xargs; due | xargs; }
+        change %s; commit
+        CI_BASE= report
+        change manual/page.md; commit
+        CI_BASE=HEAD~2 report
+        """;
+
+    assertThat(run(script.formatted(file)))
+        .containsExactly(changed, optional, optional, changed, optional, optional);
+  }
+
+  @Test
+  void anUnknownBaseIsAnError() throws Exception {
+    assertThat(run("! CI_BASE=unknown .ci/areas optional"))
+        .endsWith("areas: cannot compare with unknown");
   }
 
   @Test
@@ -111,7 +138,7 @@ final class CiAreasIT {
   }
 
   @Test
-  void theAreaThatHasWaitedLongestRunsFirstWithItsOwnTests() throws Exception {
+  void theAreasThatHaveWaitedLongestRunWithOneStartOfMaven() throws Exception {
     List<String> tests =
         run(
             """
@@ -120,10 +147,10 @@ final class CiAreasIT {
             touch -d 2002-01-01 ../records/a
             touch -d 2003-01-01 ../records/b
             change pom.xml; commit
-            .ci/areas run 1000 | sed -n 's/.*-Dit.test=none,dev.trivet.//p'
+            .ci/areas run 250 | sed -n 's/.*-Dit.test=none,//p'
             """);
 
-    assertThat(tests).containsExactly("c/SlowIT.java", "a/SlowIT.java", "b/SlowIT.java");
+    assertThat(tests).containsExactly("dev/trivet/a/SlowIT.java,dev/trivet/c/SlowIT.java");
   }
 
   @Test
@@ -139,9 +166,9 @@ final class CiAreasIT {
     var _ = run("sed -i 's/b 100/b 1/' .ci/areas.txt; commit");
 
     assertThat(run("TESTS+='; sleep 300' .ci/areas run 6"))
-        .anyMatch(line -> line.startsWith("areas: b stays due, because the time ran out"));
+        .anyMatch(line -> line.matches("areas: the time ran out .* stay due: b"));
     assertThat(run("! TESTS='echo \"<<< FAILURE!\"; sleep 300' .ci/areas run 6"))
-        .contains("areas: b has failed or skipped tests");
+        .contains("areas: b: tests failed or were skipped");
     assertThat(run("due")).containsExactly("a", "b", "c");
   }
 
@@ -170,7 +197,7 @@ final class CiAreasIT {
             mkdir ../records
             for area in $(due); do git rev-parse HEAD >../records/$area; done
             due | wc -l
-            change %s; due | wc -l
+            change %s; commit; due | wc -l
             grep -c ^area .ci/areas.txt
             """
                 .formatted(REAL, file));
@@ -179,7 +206,7 @@ final class CiAreasIT {
   }
 
   @Test
-  void theTestsThatGuardDataRunForEveryChange() throws Exception {
+  void theTestsThatGuardDataOrAccessRunForEveryChange() throws Exception {
     List<String> inAreas = run("'%s' tests".formatted(REAL));
 
     assertThat(inAreas).contains("dev/trivet/console/ConsoleIT.java");
@@ -188,16 +215,20 @@ final class CiAreasIT {
             "AdoptAndRestoreIT",
             "DatabaseCrashIT",
             "DelegationModelIT",
+            "EndOfRightsTest",
             "ForeignFolderIT",
             "HealingTest",
             "JournalModelTest",
             "LayoutModelTest",
             "MembershipCopiesTest",
+            "MembershipTest",
             "MountSchedulesTest",
             "MountStressIT",
             "ReleasedDataIT",
             "RestoreModelTest",
             "SpreadExtentsTest",
+            "TlsTest",
+            "TokensTest",
             "VolumeCopyTest")) {
       assertThat(inAreas).noneMatch(file -> file.endsWith("/" + guard + ".java"));
       assertThat(
