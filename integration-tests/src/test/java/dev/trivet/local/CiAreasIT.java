@@ -70,7 +70,10 @@ final class CiAreasIT {
     "used.md, c"
   })
   void aChangeSelectsTheAreasThatCanDependOnIt(String file, String areas) throws Exception {
-    assertThat(run("pass; change %s; (.ci/areas changed; due) | sort | xargs; commit; due | xargs".formatted(file)))
+    assertThat(
+            run(
+                "pass; change %s; (.ci/areas changed; due) | sort | xargs; commit; due | xargs"
+                    .formatted(file)))
         .containsExactly(areas, areas);
   }
 

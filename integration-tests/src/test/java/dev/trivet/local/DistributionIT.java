@@ -1,8 +1,5 @@
 package dev.trivet.local;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.DirectoryStream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +24,8 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The libraries, Java runtime and launcher that the image and the archive ship. */
 @Tag("system")
@@ -94,7 +94,10 @@ final class DistributionIT {
   void theShippedLibrariesHaveOnlyTheirOwnNativeCode(String name, int machine) throws IOException {
     Path script = Path.of("../deploy/copy-libraries").toRealPath();
 
-    assertThat(run("'%s' '%s' lib %s".formatted(script, TestDistribution.LIBRARIES.toRealPath(), name)))
+    assertThat(
+            run(
+                "'%s' '%s' lib %s"
+                    .formatted(script, TestDistribution.LIBRARIES.toRealPath(), name)))
         .isEmpty();
 
     List<Integer> machines = new ArrayList<>();

@@ -1,6 +1,5 @@
 package dev.trivet.api;
 
-import java.util.stream.Stream;
 import dev.trivet.api.accesskeys.AccessKeysService;
 import dev.trivet.api.accesskeys.PortableKeys;
 import dev.trivet.api.accesskeys.SecretKeys;
@@ -95,6 +94,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Assembles everything that a node's client port serves, on top of the lower layers.
@@ -181,22 +181,58 @@ public final class ClientApi implements AutoCloseable {
     headers = new Headers(layers.clusterId(), layers.self(), leader);
     NoSpaceFilter spaceFilter = new NoSpaceFilter(layers.log(), layers.isFull());
     retrying = new RetryingCommandLog(layers.log(), spaceFilter::propose, leaderWait);
-    authentication = new Authentication(layers.tokens(), layers.access(), retrying, layers.store(), layers.clock(), layers.wallClock());
+    authentication =
+        new Authentication(
+            layers.tokens(),
+            layers.access(),
+            retrying,
+            layers.store(),
+            layers.clock(),
+            layers.wallClock());
     guard = authentication.guard();
     signed = guard.signing(layers.log());
     signedRetrying = guard.signing(retrying);
     monitoring = new Monitoring(monitored(layers), guard);
-    monitoring.add(page -> page.counter("etcd_server_proposals_failed_total", "Proposals that failed.", leaderWait.failedWrites()));
-    watches = new WatchService(layers.hub(), layers.events(), requirement, headers, watchIdle, guard);
-    copies = CopyGuard.batched(retrying, layers.membership(), layers.store(), layers.peers(), layers.extents()::presentAmong);
+    monitoring.add(page ->
+        page.counter(
+            "etcd_server_proposals_failed_total",
+            "Proposals that failed.",
+            leaderWait.failedWrites()));
+    watches =
+        new WatchService(layers.hub(), layers.events(), requirement, headers, watchIdle, guard);
+    copies =
+        CopyGuard.batched(
+            retrying,
+            layers.membership(),
+            layers.store(),
+            layers.peers(),
+            layers.extents()::presentAmong);
     reports = new MemberReports(layers.peers(), layers.self(), layers.report());
-    space = new SpaceMonitor(layers.report().disk(), () -> this.reports.of(layers.peers().others()).values(), layers.extents()::spreadRoom);
+    space =
+        new SpaceMonitor(
+            layers.report().disk(),
+            () -> this.reports.of(layers.peers().others()).values(),
+            layers.extents()::spreadRoom);
     secretKeys = new SecretKeys(layers.accessKeySecret(), new SecureRandom());
     accessKeys = new StoredCredentials(retrying, layers.store(), secretKeys, layers.clock());
-    objects = new ObjectStore(retrying, layers.store(), layers.extents(), space, layers.clock(), layers.access());
-    admin = new AdminService(signed, layers.membership(), layers.store(), layers.extents(), reports, space, copies, about(layers), guard);
+    objects =
+        new ObjectStore(
+            retrying, layers.store(), layers.extents(), space, layers.clock(), layers.access());
+    admin =
+        new AdminService(
+            signed,
+            layers.membership(),
+            layers.store(),
+            layers.extents(),
+            reports,
+            space,
+            copies,
+            about(layers),
+            guard);
     admin.checkAccessKeys(secretKeys::countUnusable);
-    webhooks = new WebhookDispatcher(layers.log(), layers.store(), layers.accessKeySecret(), admin::statusForRoot, runner);
+    webhooks =
+        new WebhookDispatcher(
+            layers.log(), layers.store(), layers.accessKeySecret(), admin::statusForRoot, runner);
     monitoring.add(webhooks);
     frames = new FrameRouter(layers.self(), guard);
     List<ServerInterceptor> interceptors = interceptors();
@@ -209,7 +245,8 @@ public final class ClientApi implements AutoCloseable {
    *
    * @param watchIdle how long a watcher must be idle before it gets a progress notification
    */
-  public static ClientApi open(Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
+  public static ClientApi open(
+      Layers layers, LockDecisions locks, DutyRunner runner, Duration watchIdle) {
     ClientApi api = new ClientApi(layers, locks, runner, watchIdle);
     api.watches.start(runner);
     api.monitoring.exportStatus(api.admin::currentStatus);
@@ -221,28 +258,60 @@ public final class ClientApi implements AutoCloseable {
 
   private PortServices portServices(LockDecisions locks, List<ServerInterceptor> interceptors) {
     List<BindableService> services =
-        Stream.of(etcdServices(), objectServices(), volumeServices(locks), adminServices()).flatMap(List::stream).toList();
+        Stream.of(etcdServices(), objectServices(), volumeServices(locks), adminServices())
+            .flatMap(List::stream)
+            .toList();
     Map<String, HttpHandler> handlers = new HashMap<>(JsonGateway.handlers());
     handlers.putAll(
-        HealthPages.handlers(layers.log(), layers.store(), layers.report()::extentsToCopy, monitoring::scrape, MaintenanceService.ETCD_VERSION, NodeReportService.version()));
-    return new PortServices(services, monitoring.around("grpc", interceptors), handlers, JsonGateway.conversations(services, monitoring.around("json", interceptors)))
+        HealthPages.handlers(
+            layers.log(),
+            layers.store(),
+            layers.report()::extentsToCopy,
+            monitoring::scrape,
+            MaintenanceService.ETCD_VERSION,
+            NodeReportService.version()));
+    return new PortServices(
+            services,
+            monitoring.around("grpc", interceptors),
+            handlers,
+            JsonGateway.conversations(services, monitoring.around("json", interceptors)))
         .withFrames((FrameService) frames);
   }
 
   private List<BindableService> etcdServices() {
     Store store = layers.store();
     KeyService keys = new KeyService(signedRetrying, store, headers, layers.limits(), guard);
-    LeaseService leases = new LeaseService(signedRetrying, leaderWait, store, headers, layers.lessor(), guard, requirement);
+    LeaseService leases =
+        new LeaseService(
+            signedRetrying, leaderWait, store, headers, layers.lessor(), guard, requirement);
     KeyCalls calls = new KeyCalls(keys, leases, guard);
-    Snapshots snapshots = new Snapshots(retrying, store, headers, layers.clusterId(), layers.wallClock(), new SecureRandom());
+    Snapshots snapshots =
+        new Snapshots(
+            retrying, store, headers, layers.clusterId(), layers.wallClock(), new SecureRandom());
     return List.of(
         keys,
         leases,
         watches,
         new LockService(calls, layers.hub()),
         new ElectionService(calls, layers.hub(), headers, requirement),
-        new ClusterService(signedRetrying, layers.membership(), copies, store, headers, layers.schemes(), new SecureRandom()),
-        new MaintenanceService(retrying, layers.membership(), store, layers.self(), leader, headers, snapshots, layers.quotaBytes(), guard),
+        new ClusterService(
+            signedRetrying,
+            layers.membership(),
+            copies,
+            store,
+            headers,
+            layers.schemes(),
+            new SecureRandom()),
+        new MaintenanceService(
+            retrying,
+            layers.membership(),
+            store,
+            layers.self(),
+            leader,
+            headers,
+            snapshots,
+            layers.quotaBytes(),
+            guard),
         new AuthService(signedRetrying, store, headers, authentication));
   }
 
@@ -250,21 +319,33 @@ public final class ClientApi implements AutoCloseable {
     return List.of(
         PolicyContext.around(webhooks.service(signedRetrying, objects, guard)),
         PolicyContext.around(new BlobsService(signed, objects, guard)),
-        PolicyContext.around(new ObjectsService(signed, objects, guard, layers.limits(), headers::complete)),
+        PolicyContext.around(
+            new ObjectsService(signed, objects, guard, layers.limits(), headers::complete)),
         PolicyContext.around(new TransfersService(signed, objects, guard)));
   }
 
   /** Also registers the frames of mounts. */
   private List<BindableService> volumeServices(LockDecisions locks) {
     Store store = layers.store();
-    CommandLog signedJournalAware = guard.signing(new JournalAwareLog(layers.log(), layers.membership()));
-    VolumesService volumes = new VolumesService(signedJournalAware, store, layers.extents(), space, new SecureRandom(), guard, layers.featureLevel());
-    SharedMountsService mounts = new SharedMountsService(signed, store, layers.hub().mountSignals(), guard);
+    CommandLog signedJournalAware =
+        guard.signing(new JournalAwareLog(layers.log(), layers.membership()));
+    VolumesService volumes =
+        new VolumesService(
+            signedJournalAware,
+            store,
+            layers.extents(),
+            space,
+            new SecureRandom(),
+            guard,
+            layers.featureLevel());
+    SharedMountsService mounts =
+        new SharedMountsService(signed, store, layers.hub().mountSignals(), guard);
     MountSessionsService sessions = new MountSessionsService(mounts, locks);
     new FramedReads(layers.log(), store, layers.extents()).register(frames, monitoring.requests());
     FramedUploads.register(frames, volumes, monitoring.requests());
     new FramedSessions(volumes, mounts, sessions, monitoring.requests()).register(frames);
-    return List.of(new VolumeSnapshotsService(signedJournalAware, store, guard), volumes, mounts, sessions);
+    return List.of(
+        new VolumeSnapshotsService(signedJournalAware, store, guard), volumes, mounts, sessions);
   }
 
   private List<BindableService> adminServices() {
@@ -272,8 +353,16 @@ public final class ClientApi implements AutoCloseable {
     return List.of(
         admin,
         monitoring.service(),
-        new BackupsService(signedRetrying, store, layers.extents(), space, guard, about(layers), new PortableKeys(secretKeys)),
-        new StandbyService(signedRetrying, store, space, new PortableKeys(secretKeys), layers.wallClock()),
+        new BackupsService(
+            signedRetrying,
+            store,
+            layers.extents(),
+            space,
+            guard,
+            about(layers),
+            new PortableKeys(secretKeys)),
+        new StandbyService(
+            signedRetrying, store, space, new PortableKeys(secretKeys), layers.wallClock()),
         new SurvivalService(signedRetrying, store, guard, layers.wallClock()),
         new ErasureService(signedRetrying, store, layers.extents(), layers.membership(), reports),
         new SettingsService(signedRetrying, layers.membership(), store, reports),
@@ -296,7 +385,8 @@ public final class ClientApi implements AutoCloseable {
   private WebConsole webConsole(List<ServerInterceptor> interceptors) {
     return new WebConsole(
         List.of(
-            new ConsoleService(admin::currentStatus, layers.store(), guard, layers.s3Port(), layers.wallClock()),
+            new ConsoleService(
+                admin::currentStatus, layers.store(), guard, layers.s3Port(), layers.wallClock()),
             BucketSettingsService.create(objects, guard)),
         guard::isOn,
         layers.membership()::members,

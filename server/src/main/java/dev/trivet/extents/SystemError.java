@@ -1,11 +1,7 @@
 package dev.trivet.extents;
 
 import dev.trivet.common.Libc;
-import static org.slf4j.MarkerFactory.getMarker;
-
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.Charset;

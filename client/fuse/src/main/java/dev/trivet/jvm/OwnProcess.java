@@ -1,16 +1,12 @@
 package dev.trivet.jvm;
 
-import dev.trivet.common.Libc;
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,7 +40,8 @@ final class OwnProcess {
       for (int i = 0; i < command.size(); i++) {
         arguments.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i), ISO_8859_1));
       }
-      int result = Libc.call("execv", arena.allocateFrom(program.toString()).address(), arguments.address());
+      int result =
+          Libc.call("execv", arena.allocateFrom(program.toString()).address(), arguments.address());
       throw new IOException("execv failed for " + program + ": errno " + -result);
     }
   }

@@ -6,7 +6,6 @@ import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.objects.Manifests;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.GetBlobRequest;
 import dev.trivet.proto.api.GetBlobResponse;

@@ -9,11 +9,9 @@ import dev.trivet.proto.api.DeleteVolumeRequest;
 import dev.trivet.proto.api.DeleteVolumeResponse;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.ListVolumesRequest;
-import dev.trivet.proto.api.ListVolumesResponse;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.log.Durability;
 import dev.trivet.proto.log.PurgeTrash;
-import dev.trivet.proto.log.Sharing;
 import dev.trivet.proto.log.TrashSummary;
 import dev.trivet.proto.log.UndeleteVolume;
 import dev.trivet.proto.log.UpdateVolume;
@@ -126,9 +124,11 @@ public final class Volumes {
 
   /** The volumes in the trash, in the order of their removal. */
   public List<VolumeRecord> trash() {
-    return attempts.read(
+    return attempts
+        .read(
             VolumesGrpc.getListVolumesMethod(),
-            ListVolumesRequest.newBuilder().setTrash(true).build()).getVolumesList();
+            ListVolumesRequest.newBuilder().setTrash(true).build())
+        .getVolumesList();
   }
 
   /**

@@ -2,14 +2,10 @@ package dev.trivet.extents.io;
 
 import dev.trivet.common.Libc;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.Charset;
 import java.nio.file.Path;
-import org.jspecify.annotations.Nullable;
 
 /** Counts a file system's inodes with statvfs(3), for which the JDK has no method. Thread-safe. */
 public final class InodeGauge {

@@ -1,8 +1,8 @@
 package dev.trivet.peer.frames;
 
-import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Transport;
 import io.netty.channel.unix.FileDescriptor;
@@ -11,7 +11,6 @@ import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
@@ -33,7 +32,8 @@ final class DetachedSocket implements Transport, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DetachedSocket.class);
   private static final MethodHandle POLL =
-      Libc.bind("poll",
+      Libc.bind(
+          "poll",
           FunctionDescriptor.of(
               ValueLayout.JAVA_INT,
               ValueLayout.ADDRESS,

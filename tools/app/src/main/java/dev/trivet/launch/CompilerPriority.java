@@ -1,13 +1,9 @@
 package dev.trivet.launch;
 
-import dev.trivet.common.Libc;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +54,8 @@ final class CompilerPriority {
       String state = Files.readString(thread.resolve("stat"), ISO_8859_1);
       if (state.startsWith(name, state.indexOf('(') + 1)) {
         int id = Integer.parseInt(state.substring(0, state.indexOf(' ')));
-        Libc.require(Libc.call("setpriority", PRIO_PROCESS, id, niceIn(state) + NICER_BY), "setpriority");
+        Libc.require(
+            Libc.call("setpriority", PRIO_PROCESS, id, niceIn(state) + NICER_BY), "setpriority");
       }
     } catch (IOException e) {
       // It may have ended meanwhile.

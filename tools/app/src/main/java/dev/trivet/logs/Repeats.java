@@ -1,7 +1,6 @@
 package dev.trivet.logs;
 
 import dev.trivet.common.BoundedMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;

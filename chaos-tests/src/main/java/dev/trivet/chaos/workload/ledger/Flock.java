@@ -3,11 +3,6 @@ package dev.trivet.chaos.workload.ledger;
 import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
 /** An exclusive lock of flock(2), which Java's own file locks do not use. */

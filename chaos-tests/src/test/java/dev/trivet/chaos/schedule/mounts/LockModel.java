@@ -149,8 +149,7 @@ final class LockModel {
 
   /** A lock is held while its mount goes to another process, once or twice. */
   private void handOver() throws InterruptedException {
-    Program program =
-        new Program(world.mount(currentProtocol()));
+    Program program = new Program(world.mount(currentProtocol()));
     Guard guard = anyGuard();
     program.lock(guard, true, true);
     for (int i = random.nextInt(2); i >= 0; i--) {

@@ -3,11 +3,9 @@ package dev.trivet.chaos.schedule.mounts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.chaos.schedule.Run;
-import dev.trivet.chaos.schedule.mounts.MemorySession.Protocol;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 
 /** Programs on two mounts extend a file under a lock, without an fsync or a close. */
 final class LockRaces {

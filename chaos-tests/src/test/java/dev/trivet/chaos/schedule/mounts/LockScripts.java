@@ -1,12 +1,12 @@
 package dev.trivet.chaos.schedule.mounts;
 
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.errors.Errno;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.chaos.schedule.Run;
 import dev.trivet.chaos.schedule.mounts.MemorySession.Protocol;
+import dev.trivet.errors.Errno;
+import dev.trivet.files.posix.ErrnoException;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -63,8 +63,8 @@ final class LockScripts {
   }
 
   /**
-   * A holder is cut off when an election begins an epoch. No file
-   * can be locked until it has reported its lock, or has lapsed and is fenced.
+   * A holder is cut off when an election begins an epoch. No file can be locked until it has
+   * reported its lock, or has lapsed and is fenced.
    */
   static void missingReport(World world) throws InterruptedException {
     long held = world.existingFile(FILE);

@@ -46,7 +46,8 @@ public final class Caller {
   }
 
   /** Like {@link #serve}, for a call with a result. */
-  public <T extends @Nullable Object, X extends Exception> T call(ScopedValue.CallableOp<T, X> call) throws X {
+  public <T extends @Nullable Object, X extends Exception> T call(ScopedValue.CallableOp<T, X> call)
+      throws X {
     return ScopedValue.where(CURRENT, this).call(call);
   }
 

@@ -1,18 +1,17 @@
 package dev.trivet.files.changes;
 
-import dev.trivet.common.BoundedMap;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.callers.Caller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;

@@ -1,11 +1,10 @@
 package dev.trivet.files.changes;
 
-import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.proto.sharing.NameChange;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;

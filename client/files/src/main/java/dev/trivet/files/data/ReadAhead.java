@@ -1,16 +1,15 @@
 package dev.trivet.files.data;
 
-import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.threads.BackgroundThreads;
+import dev.trivet.common.BoundedMap;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;

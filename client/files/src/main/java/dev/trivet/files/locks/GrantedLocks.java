@@ -1,13 +1,13 @@
 package dev.trivet.files.locks;
 
-import dev.trivet.files.posix.ErrnoException;
-import dev.trivet.errors.Errno;
 import static com.google.common.base.Preconditions.checkState;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.errors.Errno;
 import dev.trivet.files.changes.StoredFiles;
 import dev.trivet.files.feed.MountUpdater;
+import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.threads.LockOrder;
 import dev.trivet.files.threads.LockRank;
 import dev.trivet.proto.sharing.LockEpoch;

@@ -16,7 +16,9 @@ import dev.trivet.proto.sharing.MountUpdateResult;
 import java.util.Iterator;
 import java.util.List;
 
-/** Requests for the locks in the leader's memory. Methods block, and fence the mount if they fail. */
+/**
+ * Requests for the locks in the leader's memory. Methods block, and fence the mount if they fail.
+ */
 record MemoryLocks(StoredFiles store, MountUpdater updates) {
   private static final int PAGE_BYTES = 256 << 10;
 

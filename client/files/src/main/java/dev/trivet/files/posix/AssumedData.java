@@ -1,11 +1,9 @@
 package dev.trivet.files.posix;
 
-import java.util.Set;
-import java.util.Collections;
-import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
+import dev.trivet.common.BoundedMap;
+import java.util.Collections;
+import java.util.Set;
 
 /**
  * Keeps a search for holes consistent when only some of its calls know the holes. If SEEK_DATA has

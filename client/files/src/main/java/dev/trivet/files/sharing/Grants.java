@@ -1,9 +1,9 @@
 package dev.trivet.files.sharing;
 
-import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,9 @@
 package dev.trivet.files.sharing;
 
-import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.trivet.common.BoundedMap;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;

@@ -1,11 +1,10 @@
 package dev.trivet.files.sharing;
 
-import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.proto.sharing.NameChange;
 import dev.trivet.proto.sharing.VolumeChange;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.LongSupplier;
 

@@ -1,7 +1,7 @@
 package dev.trivet.mount.caches;
 
-import dev.trivet.common.BoundedMap;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
@@ -12,7 +12,6 @@ import dev.trivet.mount.kernel.Request;
 import dev.trivet.mount.kernel.SentEntry;
 import dev.trivet.proto.files.Attributes;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;

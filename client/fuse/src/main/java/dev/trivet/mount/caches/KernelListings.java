@@ -1,14 +1,13 @@
 package dev.trivet.mount.caches;
 
-import dev.trivet.common.BoundedMap;
 import com.google.common.hash.HashCode;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.files.posix.FileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;

@@ -17,10 +17,10 @@ public final class BootClock {
 
   /** Each FUSE request reads the clock, so the call uses no native memory and captures no errno. */
   private static final MethodHandle CLOCK_GETTIME =
-      Libc.bind("clock_gettime",
-              FunctionDescriptor.of(
-                  ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
-              Linker.Option.critical(/* allowHeapAccess= */ true));
+      Libc.bind(
+          "clock_gettime",
+          FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
+          Linker.Option.critical(/* allowHeapAccess= */ true));
 
   private BootClock() {}
 

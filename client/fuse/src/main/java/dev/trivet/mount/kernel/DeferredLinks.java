@@ -1,9 +1,9 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.io.IOException;
 import java.lang.foreign.Arena;

@@ -1,12 +1,12 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,23 +1,19 @@
 package dev.trivet.mount.kernel;
 
 import static dev.trivet.common.Libc.orErrno;
+
 import dev.trivet.common.Libc;
-import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemoryLayout.PathElement;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
-import java.lang.invoke.VarHandle;
-import java.util.Arrays;
 
 /**
- * The calls with which a FUSE server opens, mounts, reads and writes its device. Each returns the call's result, or {@code
- * -errno}; {@code state} is a segment of {@link Libc#CALL_STATE} that no other thread uses meanwhile.
+ * The calls with which a FUSE server opens, mounts, reads and writes its device. Each returns the
+ * call's result, or {@code -errno}; {@code state} is a segment of {@link Libc#CALL_STATE} that no
+ * other thread uses meanwhile.
  */
 final class DeviceCalls {
   private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
@@ -29,7 +25,11 @@ final class DeviceCalls {
   private static final MethodHandle WRITE =
       function("write", FunctionDescriptor.of(LONG, INT, POINTER, LONG));
   private static final MethodHandle OPEN =
-      Libc.bind("open", FunctionDescriptor.of(INT, POINTER, INT, INT), Libc.CAPTURE_ERRNO, Linker.Option.firstVariadicArg(2));
+      Libc.bind(
+          "open",
+          FunctionDescriptor.of(INT, POINTER, INT, INT),
+          Libc.CAPTURE_ERRNO,
+          Linker.Option.firstVariadicArg(2));
   private static final MethodHandle CLOSE = function("close", FunctionDescriptor.of(INT, INT));
   private static final MethodHandle MOUNT =
       function("mount", FunctionDescriptor.of(INT, POINTER, POINTER, POINTER, LONG, POINTER));

@@ -1,8 +1,8 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static org.slf4j.MarkerFactory.getMarker;
 
+import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

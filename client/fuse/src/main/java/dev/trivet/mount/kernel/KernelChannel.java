@@ -1,7 +1,7 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import com.google.common.collect.RangeSet;
+import dev.trivet.common.Libc;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -81,7 +81,8 @@ public final class Mounts {
   private static Path realPlace(Path directory) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(Libc.CALL_STATE);
-      int place = DeviceCalls.open(state, arena.allocateFrom(directory.toString()), O_PATH | O_CLOEXEC);
+      int place =
+          DeviceCalls.open(state, arena.allocateFrom(directory.toString()), O_PATH | O_CLOEXEC);
       if (place < 0) {
         return directory;
       }

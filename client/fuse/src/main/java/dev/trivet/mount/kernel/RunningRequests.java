@@ -1,20 +1,18 @@
 package dev.trivet.mount.kernel;
 
-import java.util.Collections;
-import dev.trivet.common.BoundedMap;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.common.math.LongMath;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.callers.Caller;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

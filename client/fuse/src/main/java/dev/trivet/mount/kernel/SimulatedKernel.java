@@ -1,8 +1,8 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

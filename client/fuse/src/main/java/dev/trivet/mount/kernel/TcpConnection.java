@@ -1,8 +1,8 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,13 +1,12 @@
 package dev.trivet.mount.shared;
 
-import dev.trivet.common.BoundedMap;
 import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.trivet.common.BoundedMap;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

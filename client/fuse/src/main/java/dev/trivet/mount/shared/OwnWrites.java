@@ -4,7 +4,6 @@ import dev.trivet.common.BoundedMap;
 import dev.trivet.mount.kernel.KernelChannel;
 import dev.trivet.mount.kernel.Request;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.ExecutionException;
@@ -56,7 +55,8 @@ final class OwnWrites {
   private final PageDropper dropper;
 
   // Guarded by this object's monitor, as are the fields of the values.
-  private final SequencedMap<Long, Pages> files = new BoundedMap<>(MAX_FILES, evicted -> this.hasUnknownPages |= evicted.mayExist);
+  private final SequencedMap<Long, Pages> files =
+      new BoundedMap<>(MAX_FILES, evicted -> this.hasUnknownPages |= evicted.mayExist);
   private boolean hasUnknownPages;
   private int deferred;
   private boolean isHeld;

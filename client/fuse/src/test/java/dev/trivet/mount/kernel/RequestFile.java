@@ -1,8 +1,8 @@
 package dev.trivet.mount.kernel;
 
-import dev.trivet.common.Libc;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

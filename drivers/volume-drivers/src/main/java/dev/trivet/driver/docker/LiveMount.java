@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import java.util.concurrent.Future;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -8,6 +7,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**

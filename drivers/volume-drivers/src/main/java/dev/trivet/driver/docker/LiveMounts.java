@@ -170,9 +170,7 @@ final class LiveMounts {
   /** Where a volume is mounted, or empty. */
   synchronized String directoryOf(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount != null && mount.isMounted()
-        ? mount.directory.toString()
-        : "";
+    return mount != null && mount.isMounted() ? mount.directory.toString() : "";
   }
 
   /** The state of the volume's mount on this server, for display; null if there is none. */
