@@ -104,22 +104,6 @@ final class ArchitectureTest {
           .haveFullyQualifiedName("dev.trivet.common.Libc");
 
   @ArchTest
-  static final ArchRule logStatementsHaveAnEventId =
-      noClasses()
-          .should()
-          .callMethodWhere(
-              describe(
-                  "logs at info or above without a marker",
-                  call ->
-                      call.getTargetOwner().isEquivalentTo(org.slf4j.Logger.class)
-                          && Set.of("info", "warn", "error").contains(call.getName())
-                          && !call.getTarget()
-                              .getRawParameterTypes()
-                              .getFirst()
-                              .isEquivalentTo(Marker.class)))
-          .because("scripts depend on event ids, which must survive a change of class or wording");
-
-  @ArchTest
   static void packagesStaySmall(JavaClasses classes) {
     Map<String, Long> sizes =
         classes.stream()

@@ -1,6 +1,5 @@
 package dev.trivet.duties;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Outage;
 import dev.trivet.proto.api.DutyStatus;
@@ -61,9 +60,7 @@ final class DutyLoop {
       health.crashed();
       // First, because logging needs memory and can block.
       runner.fail(e);
-      log.error(
-          getMarker("Duties.crashed"),
-          "duty {} met a fatal error, which ends the process: {}",
+      log.error("duty {} met a fatal error, which ends the process: {}",
           duty.name(),
           e.toString());
     }

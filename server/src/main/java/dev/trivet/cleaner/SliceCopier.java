@@ -1,6 +1,5 @@
 package dev.trivet.cleaner;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -154,9 +153,7 @@ final class SliceCopier {
           && e.code() != ErrorCode.INVALID_RANGE) {
         throw e;
       }
-      LOG.info(
-          getMarker("SliceCopier.extent-skipped"),
-          "the cleaner skips extent {}: {}",
+      LOG.info("the cleaner skips extent {}: {}",
           extentOf(slice),
           e.getMessage());
       return false;

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Directories;
@@ -154,9 +153,7 @@ final class ExtentDirectory {
       // It has vanished, which is the damage.
       return true;
     } catch (IOException e) {
-      LocalExtents.LOG.warn(
-          getMarker("LocalExtents.the-damaged-file-of-extent-stays-until-it-can-be-renamed"),
-          "the damaged file of extent {} stays until it can be renamed",
+      LocalExtents.LOG.warn("the damaged file of extent {} stays until it can be renamed",
           id,
           e);
       return false;
@@ -196,9 +193,7 @@ final class ExtentDirectory {
               } else if (damaged != null) {
                 onDamaged.accept(damaged);
               } else if (id(name, partition, INTACT) == null) {
-                LocalExtents.LOG.warn(
-                    getMarker("LocalExtents.is-none-of-ours-and-left-alone"),
-                    "ignoring the unknown file {}",
+                LocalExtents.LOG.warn("ignoring the unknown file {}",
                     shard(partition).resolve(name));
               }
             });

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
@@ -182,8 +181,7 @@ final class ExtentReader implements AutoCloseable {
     try {
       channel.close();
     } catch (IOException e) {
-      LocalExtents.LOG.warn(
-          getMarker("ExtentReader.closing-extent-failed"), "closing extent {} failed", id, e);
+      LocalExtents.LOG.warn("closing extent {} failed", id, e);
     }
   }
 

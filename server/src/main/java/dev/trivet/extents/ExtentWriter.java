@@ -1,7 +1,6 @@
 package dev.trivet.extents;
 
 import static com.google.common.base.Preconditions.checkState;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
@@ -223,8 +222,7 @@ final class ExtentWriter implements AutoCloseable {
       disk.run(this::removePart);
     } catch (IOException e) {
       // The next start removes it.
-      LocalExtents.LOG.warn(
-          getMarker("ExtentWriter.could-not-be-removed"), "{} could not be removed", part, e);
+      LocalExtents.LOG.warn("{} could not be removed", part, e);
     } finally {
       owner.gaveUp(id);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -121,9 +120,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       Files.deleteIfExists(files.incomplete(id));
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("LocalExtents.incomplete-file-stays"),
-          "{} could not be removed",
+      LOG.warn("{} could not be removed",
           files.incomplete(id),
           e);
     } finally {
@@ -342,9 +339,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       return copy.sizeBytes != 0 ? copy.sizeBytes : read(id, ExtentReader::size);
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("LocalExtents.the-size-of-extent-is-unknown"),
-          "the size of extent {} is unknown",
+      LOG.debug("the size of extent {} is unknown",
           id,
           e);
       return 0;
@@ -473,9 +468,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
         files.deleteDamaged(id);
       }
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("LocalExtents.the-damaged-copy-of-extent-could-not-be-removed"),
-          "the damaged copy of extent {} could not be removed",
+      LOG.warn("the damaged copy of extent {} could not be removed",
           id,
           e);
     } finally {
@@ -502,9 +495,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       if (!index.isCurrent(id, token) || !files.markDamaged(id)) {
         return;
       }
-      LOG.error(
-          getMarker("LocalExtents.it-is-set-aside-until-another-node-s-copy-is-here"),
-          "{}; it is set aside until another node's copy is here",
+      LOG.error("{}; it is set aside until another node's copy is here",
           why);
       setAside.add(id);
       // Last: this admits an intact copy, which must not be the file that is renamed.

@@ -88,7 +88,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final Duty duty =
       Duty.named("missing-extents", Schedule.every(ROUND).startingAtOnce())
           .logging(
-              DutyEvents.failingAs(getMarker("MissingFetcher.a-look-for-missing-extents-failed")))
+              DutyEvents.failingAs(getMarker("MissingFetcher.round-failed")))
           .showing(progress)
           .running(this::step);
 
@@ -200,9 +200,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     var _ = duty.awaitEnd(Duration.ofSeconds(CLOSE_SECONDS));
     try {
       if (!copyThreads.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-        LOG.warn(
-            getMarker("MissingFetcher.copies-of-extents-did-not-end-in-time"),
-            "copies of extents did not end in time");
+        LOG.warn("copies of extents did not end in time");
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -249,8 +247,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
     maybeCompareNext(held, nanos);
     pauses.values().removeIf(pause -> nanos - pause.untilNanos > PAUSE_MEMORY_NANOS);
     if (pauses.isEmpty() && outage.ended()) {
-      LOG.info(
-          getMarker("MissingFetcher.fetching-again"), "fetches of missing extents no longer fail");
+      LOG.info("fetches of missing extents no longer fail");
     }
     ExtentId after = null;
     List<ExtentId> page;
@@ -318,9 +315,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
       if (size != null) {
         copier.copy(id, size, rows.logTime());
         long count = fetched.incrementAndGet();
-        LOG.debug(
-            getMarker("MissingFetcher.extent-was-fetched-number-since-the-start"),
-            "extent {} was fetched, number {} since the start",
+        LOG.debug("extent {} was fetched, number {} since the start",
             id,
             count);
       }
@@ -331,17 +326,14 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
         pause(id, isDamaged ? HOPELESS_PAUSE_NANOS : 0);
         // Damage concerns one extent, so each is named.
         if (isDamaged || outage.failed(e.code())) {
-          LOG.info(
-              getMarker("MissingFetcher.extent-is-still-missing"),
-              "extent {} is still missing: {}",
+          LOG.info("extent {} is still missing: {}",
               id,
               e.getMessage());
         }
       }
     } catch (RuntimeException e) {
       // The thread's last-resort handler.
-      LOG.error(
-          getMarker("MissingFetcher.fetching-extent-failed"), "fetching extent {} failed", id, e);
+      LOG.error("fetching extent {} failed", id, e);
       pause(id, 0);
     } finally {
       release(id);

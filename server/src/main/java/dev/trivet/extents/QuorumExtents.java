@@ -1,7 +1,6 @@
 package dev.trivet.extents;
 
 import static java.util.stream.Collectors.joining;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
@@ -323,9 +322,7 @@ public final class QuorumExtents implements ExtentStorage {
       }
       local.delete(id);
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("QuorumExtents.extent-is-left-to-the-sweeper"),
-          "extent {} is left to the sweeper",
+      LOG.debug("extent {} is left to the sweeper",
           id,
           e);
     }
@@ -401,9 +398,7 @@ public final class QuorumExtents implements ExtentStorage {
       try {
         peerReads.read(holder, id, delivery.next, end - delivery.next, delivery);
         if (unreadable.remove(holder.name())) {
-          LOG.info(
-              getMarker("QuorumExtents.readable-again"),
-              "extents can be read from {} again",
+          LOG.info("extents can be read from {} again",
               holder.name());
         }
         return true;
@@ -426,9 +421,7 @@ public final class QuorumExtents implements ExtentStorage {
     boolean isOutage = failure.code() != ErrorCode.DATA_CORRUPT && !holder.equals(network.self());
     if (failure.code() != ErrorCode.EXTENT_UNAVAILABLE
         && (!isOutage || unreadable.add(holder.name()))) {
-      LOG.warn(
-          getMarker("QuorumExtents.extent-could-not-be-read-from"),
-          "extent {} could not be read from {}: {}",
+      LOG.warn("extent {} could not be read from {}: {}",
           id,
           holder.name(),
           failure.getMessage());

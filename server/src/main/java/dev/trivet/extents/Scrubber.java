@@ -72,7 +72,7 @@ public final class Scrubber implements AutoCloseable {
   private final Progress progress = new Progress();
   private final Duty duty =
       Duty.named("extent-scrubber", Schedule.every(PAUSE).startingAfter(FIRST_PAUSE))
-          .logging(DutyEvents.failingAs(getMarker("Scrubber.a-pass-of-the-scrubber-failed")))
+          .logging(DutyEvents.failingAs(getMarker("Scrubber.pass-failed")))
           .showing(progress)
           .running(this::pass);
 
@@ -129,9 +129,7 @@ public final class Scrubber implements AutoCloseable {
   public void close() {
     duty.close();
     if (!duty.awaitEnd(CLOSE_LIMIT)) {
-      LOG.warn(
-          getMarker("Scrubber.a-pass-of-the-scrubber-did-not-end-in-time"),
-          "a pass of the scrubber did not end in time");
+      LOG.warn("a pass of the scrubber did not end in time");
     }
   }
 
@@ -153,9 +151,7 @@ public final class Scrubber implements AutoCloseable {
     scrub(null, first);
     passes.incrementAndGet();
     if (passBytes > 0) {
-      LOG.info(
-          getMarker("Scrubber.all-extents-were-read-through-bytes"),
-          "all extents were read through, {} bytes",
+      LOG.info("all extents were read through, {} bytes",
           passBytes);
     }
   }
@@ -208,9 +204,7 @@ public final class Scrubber implements AutoCloseable {
       // Null if the file has vanished, which the read will detect.
       return completed == null || !completed.plus(pace.minAge()).isAfter(clock.instant());
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("Scrubber.extent-does-not-tell-its-age"),
-          "failed to read the age of extent {}",
+      LOG.debug("failed to read the age of extent {}",
           id,
           e);
       return true;
@@ -244,8 +238,7 @@ public final class Scrubber implements AutoCloseable {
           });
     } catch (TrivetException e) {
       // Damage was logged when the file was set aside.
-      LOG.debug(
-          getMarker("Scrubber.extent-was-not-read-through"), "failed to read extent {}", id, e);
+      LOG.debug("failed to read extent {}", id, e);
       return OptionalLong.empty();
     }
   }

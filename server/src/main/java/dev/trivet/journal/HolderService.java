@@ -1,6 +1,5 @@
 package dev.trivet.journal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -52,7 +51,7 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
       appendOrCatchUp(request);
       if (isFailing) {
         isFailing = false;
-        LOG.info(getMarker("HolderService.recovered"), "the journal can be written again");
+        LOG.info("the journal can be written again");
       }
     } catch (JournalInvariant.Violation e) {
       throw reported(e);
@@ -60,9 +59,7 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
       // Mounts continue with the other holders, so only this node can report it.
       if (!isFailing && !(e instanceof ClosedChannelException)) {
         isFailing = true;
-        LOG.warn(
-            getMarker("HolderService.write-failed"),
-            "failed to write the journal: {}",
+        LOG.warn("failed to write the journal: {}",
             e.toString());
       }
       throw ErrorCode.INTERNAL.exception("failed to write the journal: " + e, e);
@@ -109,8 +106,7 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
 
   /** Callers go on with the other holders, so a violation would otherwise stay unnoticed. */
   private static JournalInvariant.Violation reported(JournalInvariant.Violation violation) {
-    LOG.error(
-        getMarker("HolderService.invariant"), "the journal has a bug; please report it", violation);
+    LOG.error("the journal has a bug; please report it", violation);
     return violation;
   }
 

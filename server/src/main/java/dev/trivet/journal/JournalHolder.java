@@ -1,6 +1,5 @@
 package dev.trivet.journal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
@@ -53,9 +52,7 @@ public final class JournalHolder {
       return;
     }
     if (!scan()) {
-      LOG.warn(
-          getMarker("JournalHolder.damaged"),
-          "journal segments are missing or unreadable; the current journals depend on the other nodes");
+      LOG.warn("journal segments are missing or unreadable; the current journals depend on the other nodes");
       segments.repair(applied.get().lastEpoch());
     }
     isStarted = true;
@@ -82,8 +79,7 @@ public final class JournalHolder {
       try {
         scan(segment, journals);
       } catch (IOException e) {
-        LOG.warn(
-            getMarker("JournalHolder.unreadable"), "failed to read journal segment {}", segment, e);
+        LOG.warn("failed to read journal segment {}", segment, e);
         isIntact = false;
       }
     }
@@ -108,9 +104,7 @@ public final class JournalHolder {
         // A damaged record supplies no entries, but keeps this node from reporting the end.
         held(journal).add(record, segment, offset);
         if (!isIntact) {
-          LOG.warn(
-              getMarker("JournalHolder.flipped-bit"),
-              "journal segment {} has a flipped bit in the record at {}; volume id {} depends on the other nodes' copies",
+          LOG.warn("journal segment {} has a flipped bit in the record at {}; volume id {} depends on the other nodes' copies",
               segment,
               offset,
               journal.getVolumeId());

@@ -135,8 +135,7 @@ public final class JournalRecovery implements AutoCloseable {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (TrivetException | StoreException e) {
-      LOG.debug(
-          getMarker("JournalRecovery.retry"), "the next round continues with epoch {}", epoch, e);
+      LOG.debug("the next round continues with epoch {}", epoch, e);
     } finally {
       active.remove(epoch);
     }
@@ -196,7 +195,7 @@ public final class JournalRecovery implements AutoCloseable {
     try {
       return request.get();
     } catch (TrivetException | StatusRuntimeException e) {
-      LOG.debug(getMarker("JournalRecovery.no-tail"), "a holder reported no tail", e);
+      LOG.debug("a holder reported no tail", e);
       return JournalTail.getDefaultInstance();
     }
   }

@@ -113,7 +113,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
   private final Progress progress = new Progress();
   private final Duty duty =
       Duty.named("lease-expiry", Schedule.timeCritical(Duration.ofMillis(ROUND_MILLIS)))
-          .logging(DutyEvents.failingAs(getMarker("Lessor.a-round-of-the-lessor-was-not-finished")))
+          .logging(DutyEvents.failingAs(getMarker("Lessor.round-failed")))
           .showing(progress)
           .running(this::round);
 
@@ -345,9 +345,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
                 deadlines.fill(
                     lease.getId(), lease.getGrant(), lease.getTtlSeconds(), clock.millis()));
         if (deadlines.open()) {
-          LOG.info(
-              getMarker("Lessor.keeps-the-time-of-leases-in-term"),
-              "keeps the time of {} leases in term {}",
+          LOG.info("keeps the time of {} leases in term {}",
               deadlines.size(),
               term);
         }

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.duties.Duty;
@@ -74,9 +73,7 @@ final class Admissions {
         } catch (TrivetException | ExecutionException | TimeoutException e) {
           Failures.escalateError(e);
           // A node that died before catching up must not block the others.
-          LOG.debug(
-              getMarker("Admissions.the-place-waits-for-another-round"),
-              "the place {} waits for another round",
+          LOG.debug("the place {} waits for another round",
               place.getId(),
               e);
         }
@@ -106,9 +103,7 @@ final class Admissions {
     } else {
       GiveUpPlace done = GiveUpPlace.newBuilder().setId(place.getId()).build();
       await(log.propose(Command.newBuilder().setGiveUpPlace(done).build()), PROPOSAL);
-      LOG.info(
-          getMarker("Admissions.has-the-place-that-was-kept-for-it"),
-          "{} has joined under its reservation",
+      LOG.info("{} has joined under its reservation",
           member.get().name());
     }
   }

@@ -1,7 +1,6 @@
 package dev.trivet.node;
 
 import static dev.trivet.node.BootstrapServer.get;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.Suppliers;
 import dev.trivet.api.auth.Passwords;
@@ -53,7 +52,7 @@ final class AuthBootstrap {
     if (isEnabled()) {
       return;
     }
-    LOG.info(getMarker("AuthBootstrap.waiting"), "serving no client until authentication is on");
+    LOG.info("serving no client until authentication is on");
     try (Passwords passwords = Passwords.configured()) {
       // A node that is only replaying its log must not spend its CPU time on this.
       Supplier<Future<HashedPassword>> hash =
@@ -90,8 +89,6 @@ final class AuthBootstrap {
         throw new ExecutionException(Statuses.ofRefusal(outcome.getRefusal()));
       }
     }
-    LOG.info(
-        getMarker("AuthBootstrap.enabled"),
-        "enabled authentication, with root's password from --root-password-file");
+    LOG.info("enabled authentication, with root's password from --root-password-file");
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;
@@ -137,9 +136,7 @@ final class AutoCompaction {
             .build();
     // A client may have compacted further meanwhile.
     if (!log.propose(command).get(PROPOSAL_SECONDS, TimeUnit.SECONDS).outcome().hasRefusal()) {
-      LOG.info(
-          getMarker("AutoCompaction.compacted"),
-          "compacted the key history before revision {}",
+      LOG.info("compacted the key history before revision {}",
           dueRevision);
     }
   }

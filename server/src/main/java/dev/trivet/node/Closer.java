@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -28,9 +27,7 @@ final class Closer implements AutoCloseable {
       try {
         resource.close();
       } catch (Exception e) {
-        LOG.warn(
-            getMarker("Closing.closing-failed"),
-            "closing {} failed",
+        LOG.warn("closing {} failed",
             resource.getClass().getSimpleName(),
             e);
       }

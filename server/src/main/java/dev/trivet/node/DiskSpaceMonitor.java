@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Progress;
@@ -168,9 +167,7 @@ final class DiskSpaceMonitor {
     liveBytes = live;
     long usable = disk.usage().inodes().areExhausted() ? 0 : store.usableBytes();
     if (!isRaised && limits.isExceeded(live, usable) && isInUse(self.id())) {
-      LOG.warn(
-          getMarker("SpaceWatch.no-space-the-store-holds-bytes-quota-the-disk-has-left-reser"),
-          "no space: the store holds {} bytes, quota {}; the disk has {} left, reserve {}",
+      LOG.warn("no space: the store holds {} bytes, quota {}; the disk has {} left, reserve {}",
           live,
           limits.quotaBytes(),
           usable,
@@ -179,9 +176,7 @@ final class DiskSpaceMonitor {
       return true;
     }
     if (isRaised && limits.hasRoom(live, usable)) {
-      LOG.info(
-          getMarker("SpaceWatch.space-again-the-store-holds-bytes-the-disk-has-left"),
-          "space again: the store holds {} bytes, the disk has {} left",
+      LOG.info("space again: the store holds {} bytes, the disk has {} left",
           live,
           usable);
       propose(self.id(), false);

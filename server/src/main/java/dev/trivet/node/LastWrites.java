@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.peer.Member;
@@ -47,9 +46,7 @@ final class LastWrites {
     if (!isNeeded()) {
       return;
     }
-    LOG.info(
-        getMarker("LastWrites.waiting"),
-        "volumes are mounted and the quorum needs this node, so it serves for up to {} s more",
+    LOG.info("volumes are mounted and the quorum needs this node, so it serves for up to {} s more",
         limit.toSeconds());
     do {
       Thread.sleep(INTERVAL);

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.TextFormat;
 import dev.trivet.api.admin.MemberReports;
@@ -134,13 +133,11 @@ final class LayoutDuty {
               .get(PROPOSAL_SECONDS, TimeUnit.SECONDS)
               .outcome();
       if (outcome.hasRefusal()) {
-        LOG.info(
-            getMarker("LayoutDuty.rejected"),
-            "a layout change was rejected: {}",
+        LOG.info("a layout change was rejected: {}",
             outcome.getRefusal().getMessage());
         return;
       }
-      LOG.info(getMarker("LayoutDuty.changed"), "layout: {}", describe(command));
+      LOG.info("layout: {}", describe(command));
     }
   }
 
@@ -163,16 +160,12 @@ final class LayoutDuty {
         };
     return result
         .thenRun(() ->
-            LOG.info(
-                getMarker("LayoutDuty.voters-changed"),
-                "voters: {} {}",
+            LOG.info("voters: {} {}",
                 change.kind(),
                 change.name()))
         .exceptionallyCompose(failure -> {
           Failures.escalateError(failure);
-          LOG.info(
-              getMarker("LayoutDuty.voter-change-failed"),
-              "voters: {} {} failed and will be retried: {}",
+          LOG.info("voters: {} {} failed and will be retried: {}",
               change.kind(),
               change.name(),
               failure.getMessage());

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.common.ServedLevel;
@@ -40,7 +39,7 @@ record LevelRaise(Replica replica, MemberReports reports) {
       throws IOException, InterruptedException {
     if (!isDone()) {
       String goal = "the cluster is at feature level " + ServedLevel.LOWEST;
-      LOG.info(getMarker("LevelRaise.waiting"), "serving no client until {}", goal);
+      LOG.info("serving no client until {}", goal);
       BootstrapServer.retryUntil(this::isDone, goal, this::raise, options, fatal);
     }
   }
@@ -57,9 +56,7 @@ record LevelRaise(Replica replica, MemberReports reports) {
     int level = replica.featureLevel();
     if (mayRaise && !ServedLevel.isReachedBy(level)) {
       var _ = BootstrapServer.get(replica.propose(FeatureLevel.raiseTo(ServedLevel.LOWEST)));
-      LOG.info(
-          getMarker("LevelRaise.raised"),
-          "raised the feature level from {} to {}",
+      LOG.info("raised the feature level from {} to {}",
           level,
           ServedLevel.LOWEST);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.MemberReports;
@@ -193,9 +192,7 @@ public final class Node implements AutoCloseable {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
     PortServices served = clients.serve();
-    LOG.info(
-        getMarker("Node.serves-at"),
-        "{} serves at {}",
+    LOG.info("{} serves at {}",
         node.self().name(),
         node.self().clientAddress());
     return new Node(

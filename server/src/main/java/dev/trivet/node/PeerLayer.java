@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
@@ -53,9 +52,7 @@ public record PeerLayer(
     report.add(fields -> fields.addAllDuties(node.runner().statuses()));
     RecentActivity recent = new RecentActivity(node.self().name(), InstantSource.system());
     if (options.isPeerPortOpen()) {
-      LOG.warn(
-          getMarker("Node.the-peer-ports-listen-beyond-loopback-without-authentication"),
-          "the peer ports listen beyond loopback without authentication: anyone who reaches them"
+      LOG.warn("the peer ports listen beyond loopback without authentication: anyone who reaches them"
               + " has full access. Set --secret, or --peer-cert, --peer-key and --peer-ca");
     }
     node.own(

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.auth.Passwords;
 import dev.trivet.duties.Duty;
@@ -119,16 +118,13 @@ public final class RootPasswordReset {
       Refusal.Builder response = Refusal.newBuilder();
       try {
         commit(hash);
-        LOG.warn(
-            getMarker("RootPasswordReset.done"),
-            "root's password was reset through the data directory");
+        LOG.warn("root's password was reset through the data directory");
       } catch (TrivetException e) {
         response.setCode(e.code().name()).setMessage(String.valueOf(e.getMessage()));
       }
       publish(responseFile(directory, hash), response.build().toByteArray());
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("RootPasswordReset.failed"), "failed to handle {}: {}", request, e.toString());
+      LOG.warn("failed to handle {}: {}", request, e.toString());
     }
   }
 

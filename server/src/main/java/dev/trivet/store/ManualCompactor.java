@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -63,9 +62,7 @@ final class ManualCompactor implements AutoCloseable {
           return;
         }
         if (needed > spare) {
-          LOG.info(
-              getMarker("Reclaimer.table-is-not-written-anew-the-disk-can-spare-bytes"),
-              "table {} is not rewritten: the disk can spare {} bytes",
+          LOG.info("table {} is not rewritten: the disk can spare {} bytes",
               table.getKey(),
               spare);
         } else {

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -211,9 +210,7 @@ final class OpenDatabase implements OpenTables {
    */
   private void notJoined(RocksDBException cause) {
     StoreException failure = readFailure("joining files", cause);
-    LOG.debug(
-        getMarker("OpenDatabase.small-files-of-stay-as-they-are"),
-        "small files of {} stay as they are",
+    LOG.debug("small files of {} stay as they are",
         directory,
         failure);
   }

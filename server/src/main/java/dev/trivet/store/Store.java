@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
@@ -451,9 +450,7 @@ public final class Store implements AutoCloseable {
     try {
       open.flush();
     } catch (StoreException e) {
-      LOG.warn(
-          getMarker("Store.the-entries-applied-last-are-not-in-the-next-start-repeats-t"),
-          "the entries applied last are not in {}: the next start repeats them",
+      LOG.warn("the entries applied last are not in {}: the next start repeats them",
           directory,
           e);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.watch;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -32,9 +31,7 @@ final class Deliveries {
         watch.deliver(batch);
       } catch (RuntimeException e) {
         // One broken stream must not affect the others.
-        LOG.warn(
-            getMarker("WatchHub.a-watch-ends-its-sink-failed-at-revision"),
-            "cancelling a watch whose sink failed at revision {}",
+        LOG.warn("cancelling a watch whose sink failed at revision {}",
             watch.next(),
             e);
         watch.cancel();

@@ -1,6 +1,5 @@
 package dev.trivet.watch;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -106,9 +105,7 @@ final class UnsyncedWatches {
         endCompacted(watch);
       } else {
         // End only this watch: reads for the others may succeed.
-        LOG.error(
-            getMarker("WatchHub.a-watch-ends-at-revision"),
-            "a watch failed at revision {}",
+        LOG.error("a watch failed at revision {}",
             watch.next(),
             e);
         watch.end(sink -> sink.onFailed(ErrorCode.INTERNAL.exception(e.toString(), e)));

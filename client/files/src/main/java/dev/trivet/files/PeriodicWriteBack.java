@@ -1,6 +1,5 @@
 package dev.trivet.files;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.threads.Threads;
@@ -65,9 +64,7 @@ public final class PeriodicWriteBack implements AutoCloseable {
       writeBack.run();
     } catch (TrivetException e) {
       // The bytes are retained: the next fsync or close retries and reports the error.
-      LOG.warn(
-          getMarker("PeriodicWriteBack.what-was-written-some-seconds-ago-could-not-be-stored-yet"),
-          "what was written some seconds ago could not be stored yet",
+      LOG.warn("what was written some seconds ago could not be stored yet",
           e);
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionRetries;
@@ -377,9 +376,7 @@ final class LocalMount implements ServedMount {
     TrivetException failure = writeBack();
     if (failure != null && mayWaitForRoom(failure)) {
       isWaitingForRoom = true;
-      LOG.warn(
-          getMarker("LocalMount.waiting-for-room"),
-          "{} is unmounted, but holds its volume until there is room for what was written",
+      LOG.warn("{} is unmounted, but holds its volume until there is room for what was written",
           mountpoint);
     }
     while (failure != null && mayWaitForRoom(failure)) {
@@ -390,9 +387,7 @@ final class LocalMount implements ServedMount {
       failure = writeBack();
     }
     if (failure != null) {
-      LOG.error(
-          getMarker("VolumeMount.not-all-that-was-written-to-could-be-stored"),
-          "not all that was written to {} could be stored",
+      LOG.error("not all that was written to {} could be stored",
           mountpoint,
           failure);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -38,9 +37,7 @@ final class MountRecord {
       Files.deleteIfExists(endRequest());
       Files.writeString(file, OWN_PROCESS);
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("MountRecord.cannot-be-written-trivet-umount-will-not-wait-for-this-mount"),
-          "{} cannot be written: 'trivet umount' will not wait for this mount",
+      LOG.warn("{} cannot be written: 'trivet umount' will not wait for this mount",
           file,
           e);
     }
@@ -54,7 +51,7 @@ final class MountRecord {
         Files.delete(file);
       }
     } catch (IOException e) {
-      LOG.warn(getMarker("MountRecord.cannot-be-removed"), "{} cannot be removed", file, e);
+      LOG.warn("{} cannot be removed", file, e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
@@ -299,9 +298,7 @@ public final class ResumableMount {
           .get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       return true;
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn(
-          getMarker("ResumableMount.commit-failed"),
-          "failed to commit the changes of {} before a handover",
+      LOG.warn("failed to commit the changes of {} before a handover",
           place.mountpoint(),
           e);
       return false;

@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
@@ -73,9 +72,7 @@ public final class VolumeMount implements AutoCloseable {
       MountOptions options) {
     ProcessBuilder jvm = ChildJvm.running(MountMain.class);
     if (jvm == null) {
-      LOG.warn(
-          getMarker("VolumeMount.no-child-process"),
-          "this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
+      LOG.warn("this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
               + " a java command, and classes from files or jars",
           mountpoint);
       return openInProcess(client, volume, mountpoint, holder, budget, options);

@@ -1,6 +1,5 @@
 package dev.trivet.api.admin;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
@@ -80,9 +79,7 @@ final class ExtentCensus {
       try {
         record(member, call.get().getPresentList(), holders);
       } catch (ExecutionException e) {
-        LOG.debug(
-            getMarker("ExtentCensus.did-not-report-which-extents-it-holds"),
-            "{} did not report which extents it holds",
+        LOG.debug("{} did not report which extents it holds",
             member.name(),
             e);
         silent.add(member);

@@ -1,6 +1,5 @@
 package dev.trivet.api.admin;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.layout.MemberView;
@@ -85,8 +84,7 @@ public final class MemberReports {
       try {
         reports.put(id, call.get());
       } catch (ExecutionException e) {
-        LOG.debug(
-            getMarker("MemberReports.a-member-did-not-respond"), "a member did not respond", e);
+        LOG.debug("a member did not respond", e);
       } catch (InterruptedException _) {
         Thread.currentThread().interrupt();
       }

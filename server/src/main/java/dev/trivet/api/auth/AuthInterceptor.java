@@ -1,6 +1,5 @@
 package dev.trivet.api.auth;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
@@ -184,9 +183,7 @@ public final class AuthInterceptor implements ServerInterceptor {
       try {
         var _ = Calls.await(log.readBarrier());
       } catch (TrivetException e) {
-        LOG.debug(
-            getMarker("Guard.goes-by-the-rules-that-are-known-here"),
-            "goes by the rules that are known here",
+        LOG.debug("goes by the rules that are known here",
             e);
       }
     }
@@ -214,9 +211,7 @@ public final class AuthInterceptor implements ServerInterceptor {
       if (log.leadership().leader() != null) {
         throw ErrorCode.NO_LEADER.exception(ErrorCode.NO_LEADER.text(), e);
       }
-      LOG.debug(
-          getMarker("Guard.goes-by-the-rules-that-are-known-here"),
-          "goes by the rules that are known here",
+      LOG.debug("goes by the rules that are known here",
           e);
     }
   }

@@ -1,7 +1,6 @@
 package dev.trivet.api.edge;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.EtcdTexts;
@@ -65,9 +64,7 @@ public final class Statuses {
   public static StatusRuntimeException ofRefusal(Refusal rejection) {
     ErrorCode code = rowNamed(rejection.getCode());
     if (code == null) {
-      LOG.error(
-          getMarker("Statuses.a-refusal-names-which-is-no-row-of-errorcode"),
-          "a rejection has the unknown error code '{}': {}",
+      LOG.error("a rejection has the unknown error code '{}': {}",
           rejection.getCode(),
           rejection);
       return build(ErrorCode.INTERNAL, ErrorCode.INTERNAL.text());
@@ -102,14 +99,11 @@ public final class Statuses {
     }
     if (cause instanceof StoreException) {
       // Some calls read after they have written, so the write may have been applied.
-      LOG.error(
-          getMarker("Statuses.the-store-could-not-be-read"), "the store could not be read", cause);
+      LOG.error("the store could not be read", cause);
       return ErrorCode.OUTCOME_UNKNOWN.exception(
           "this node cannot read its store; use another node", cause);
     }
-    LOG.error(
-        getMarker("Statuses.no-row-of-errorcode-for-what-was-thrown"),
-        "No row of ErrorCode for what was thrown",
+    LOG.error("No row of ErrorCode for what was thrown",
         thrown);
     return ErrorCode.INTERNAL.exception(ErrorCode.INTERNAL.text(), thrown);
   }

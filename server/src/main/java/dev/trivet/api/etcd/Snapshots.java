@@ -1,6 +1,5 @@
 package dev.trivet.api.etcd;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
@@ -79,9 +78,7 @@ public final class Snapshots {
       if (isLed || (e.code() != ErrorCode.NO_LEADER && e.code() != ErrorCode.OUTCOME_UNKNOWN)) {
         throw e;
       }
-      LOG.warn(
-          getMarker("Snapshots.gives-a-snapshot-of-what-this-node-has-for-no-majority-answe"),
-          "no quorum; serving a snapshot of this node's local state: {}",
+      LOG.warn("no quorum; serving a snapshot of this node's local state: {}",
           e.toString());
     }
   }

@@ -45,7 +45,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   private final Duty duty =
       Duty.named("watch-ticks", Schedule.timeCritical(TICK))
           .logging(
-              DutyEvents.failingAs(getMarker("WatchService.telling-watchers-of-progress-failed")))
+              DutyEvents.failingAs(getMarker("WatchService.progress-failed")))
           .running(this::tick);
 
   /**

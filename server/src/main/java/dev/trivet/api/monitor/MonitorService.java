@@ -1,6 +1,5 @@
 package dev.trivet.api.monitor;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.api.auth.AuthInterceptor;
@@ -165,7 +164,7 @@ final class MonitorService extends MonitorGrpc.MonitorImplBase {
       try {
         received.add(Uninterruptibles.getUninterruptibly(each));
       } catch (ExecutionException e) {
-        LOG.debug(getMarker("MonitorService.no-response"), "a member did not respond", e);
+        LOG.debug("a member did not respond", e);
       }
     }
     return received;

@@ -1,6 +1,5 @@
 package dev.trivet.api.scrub;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
@@ -133,9 +132,7 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
               .setState(ScrubReport.State.FINISHED)
               .setFinishedMillis(clock.millis())
               .build();
-      LOG.info(
-          getMarker("LocalScrub.finished"),
-          "the scrub finished: {} extents checked, {} repaired, {} missing, {} metadata problems",
+      LOG.info("the scrub finished: {} extents checked, {} repaired, {} missing, {} metadata problems",
           result.getCheckedExtents(),
           result.getRepairedExtents(),
           result.getMissingExtents(),
@@ -146,7 +143,7 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
       if (thread.isShutdown()) {
         return;
       }
-      LOG.warn(getMarker("LocalScrub.failed"), "the scrub failed", e);
+      LOG.warn("the scrub failed", e);
       result = failed(pass.report(), String.valueOf(e.getMessage()));
     }
     save(result);
@@ -178,7 +175,7 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
       Path draft = file.resolveSibling(file.getFileName() + ".new");
       Directories.replaceFile(file, draft, ByteBuffer.wrap(report.toByteArray()));
     } catch (IOException e) {
-      LOG.warn(getMarker("LocalScrub.not-saved"), "failed to write {}", file, e);
+      LOG.warn("failed to write {}", file, e);
     }
   }
 

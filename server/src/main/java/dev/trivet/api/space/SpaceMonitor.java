@@ -1,6 +1,5 @@
 package dev.trivet.api.space;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.duties.Failures;
@@ -85,9 +84,7 @@ public final class SpaceMonitor {
     try {
       poll.get(POLL_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug(
-          getMarker("SpaceMonitor.continuing-with-the-previous-measurement-of-disk-space"),
-          "continuing with the previous measurement of disk space",
+      LOG.debug("continuing with the previous measurement of disk space",
           e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
@@ -179,9 +176,7 @@ public final class SpaceMonitor {
         usages = others.get().stream().map(SpaceMonitor::usage).toList();
       }
     } catch (RuntimeException e) {
-      LOG.debug(
-          getMarker("SpaceMonitor.the-cluster-s-disk-space-could-not-be-measured"),
-          "the cluster's disk space could not be measured",
+      LOG.debug("the cluster's disk space could not be measured",
           e);
     }
     last = new Poll(usages, ownFreeBytes, System.nanoTime());

@@ -1,6 +1,5 @@
 package dev.trivet.api.webhooks;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.api.edge.Calls;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -72,9 +71,7 @@ record DeliveryContext(
   /** Commits progress, or throws. */
   void record(WebhookRecord webhook, WebhookProgress.Builder progress) {
     if (!progress.getError().isEmpty() && webhook.getError().isEmpty()) {
-      LOG.warn(
-          getMarker("Webhooks.delivery-failed"),
-          "failed to call webhook {}: {}",
+      LOG.warn("failed to call webhook {}: {}",
           webhook.getName(),
           progress.getError());
     }

@@ -1,6 +1,5 @@
 package dev.trivet.extents.moves;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.ErrorCode;
@@ -170,7 +169,7 @@ final class PartitionFiller {
     // Only a move whose last pass failed has a longer backoff.
     if (fills.values().stream().allMatch(fill -> fill.backoffNanos == FIRST_BACKOFF_NANOS)
         && outage.ended()) {
-      LOG.info(getMarker("PartitionFiller.copying-again"), "copies of partitions no longer fail");
+      LOG.info("copies of partitions no longer fail");
     }
     return fills.values().stream()
         .filter(fill ->
@@ -267,9 +266,7 @@ final class PartitionFiller {
           log.propose(fill.partition.finishMove(placement.network().self().id()))
               .get(PROPOSAL_SECONDS, TimeUnit.SECONDS);
     } else if (failure != null && outage.failed(codeOf(failure))) {
-      LOG.info(
-          getMarker("PartitionFiller.incomplete"),
-          "failed to copy all of partition {}, and will retry: {}",
+      LOG.info("failed to copy all of partition {}, and will retry: {}",
           fill.partition.number(),
           failure.toString());
     }

@@ -1,6 +1,5 @@
 package dev.trivet.extents.moves;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.TrivetException;
@@ -162,9 +161,7 @@ final class StraySweeper {
     try {
       var _ = local.deleteUnlessHeld(id);
     } catch (TrivetException e) {
-      LOG.warn(
-          getMarker("StraySweeper.unlink-failed"),
-          "failed to unlink extent {}, which has moved away: {}",
+      LOG.warn("failed to unlink extent {}, which has moved away: {}",
           id,
           e.getMessage());
     }

@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
@@ -99,9 +98,7 @@ public final class Bootstrap {
         if (found != null) {
           file.write(found);
           identity = found;
-          LOG.info(
-              getMarker("Founding.belongs-to-cluster"),
-              "{} belongs to cluster {}",
+          LOG.info("{} belongs to cluster {}",
               found.self().name(),
               found.clusterId());
           return found;
@@ -189,7 +186,7 @@ public final class Bootstrap {
   private void say(String text) {
     if (!text.equals(waitsFor)) {
       waitsFor = text;
-      LOG.info(getMarker("Founding."), "{} {}", identity.self().name(), text);
+      LOG.info("{} {}", identity.self().name(), text);
     }
   }
 }

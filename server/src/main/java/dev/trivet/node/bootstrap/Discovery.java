@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -88,9 +87,7 @@ final class Discovery implements AutoCloseable {
       try {
         responses.put(other, calls.get(i).get());
       } catch (ExecutionException e) {
-        LOG.debug(
-            getMarker("Introductions.does-not-answer-yet"),
-            "{} does not respond yet",
+        LOG.debug("{} does not respond yet",
             other.name(),
             e);
         TrivetException there = PeerErrors.thrownThere(e);

@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
@@ -63,8 +62,7 @@ public final class Joining implements AutoCloseable {
       return ROUND;
     }
     discovery.close();
-    LOG.debug(
-        getMarker("Joining.is-in-the-configuration"), "{} is in the configuration", self.name());
+    LOG.debug("{} is in the configuration", self.name());
     return null;
   }
 

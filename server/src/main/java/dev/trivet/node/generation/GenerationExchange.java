@@ -104,9 +104,7 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
       GenerationReport report = response.get();
       return generations.receive(report) && report.getSender().equals(member.incarnation());
     } catch (ExecutionException e) {
-      LOG.debug(
-          getMarker("GenerationExchange.no-response"),
-          "{} reported no generation",
+      LOG.debug("{} reported no generation",
           member.name(),
           e);
       return false;
@@ -121,7 +119,7 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
     try {
       generations.save(false);
     } catch (IOException e) {
-      LOG.debug(getMarker("GenerationExchange.not-saved"), "failed to save generations", e);
+      LOG.debug("failed to save generations", e);
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.node.generation;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -172,8 +171,7 @@ public final class Generations {
     try {
       file.write(saved.toBuilder().setOutdatedReason(reason).build());
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("Generations.not-marked"), "failed to mark the data directory as outdated", e);
+      LOG.warn("failed to mark the data directory as outdated", e);
     }
     onFatal.accept(outdated(self, reason));
   }

@@ -1,6 +1,5 @@
 package dev.trivet.peer.frames;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.Libc;
 import dev.trivet.errors.ErrorCode;
@@ -120,8 +119,7 @@ final class DetachedSocket implements Transport, AutoCloseable {
     try {
       socket.shutdown();
     } catch (IOException | NotYetConnectedException e) {
-      LOG.debug(
-          getMarker("DetachedSocket.already-ended"), "a framed connection had already ended", e);
+      LOG.debug("a framed connection had already ended", e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.peer.frames;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
@@ -137,7 +136,7 @@ public final class FrameConnections {
             .serve(accepted.identity(), accepted.requests());
       }
     } catch (IOException | NotYetConnectedException e) {
-      LOG.debug(getMarker("FrameConnections.ended"), "a framed connection ended", e);
+      LOG.debug("a framed connection ended", e);
     } finally {
       open.remove(socket);
       limits.connections.release();

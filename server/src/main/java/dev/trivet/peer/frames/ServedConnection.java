@@ -1,7 +1,6 @@
 package dev.trivet.peer.frames;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -86,9 +85,7 @@ final class ServedConnection implements FrameService.Buffers {
     } catch (TrivetException e) {
       writer.add(Frames.ERROR, Frames.encodeError(e));
     } catch (RuntimeException e) {
-      LOG.error(
-          getMarker("ServedConnection.request-failed"),
-          "failed to handle a frame of type {}",
+      LOG.error("failed to handle a frame of type {}",
           reader.type(),
           e);
       writer.add(Frames.ERROR, Frames.encodeError(ErrorCode.INTERNAL.exception()));

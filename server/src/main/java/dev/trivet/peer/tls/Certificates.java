@@ -1,6 +1,5 @@
 package dev.trivet.peer.tls;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
@@ -117,18 +116,14 @@ public final class Certificates {
       stamps = seen;
       problem = "";
       current = changed;
-      LOG.info(
-          getMarker("Certificates.certificate-was-read-again-it-is-valid-until"),
-          "certificate {} was read again; it is valid until {}",
+      LOG.info("certificate {} was read again; it is valid until {}",
           files.certificate(),
           changed.chain().getFirst().getNotAfter());
     } catch (TrivetException e) {
       String reason = String.valueOf(e.getMessage());
       if (!reason.equals(problem)) {
         problem = reason;
-        LOG.warn(
-            getMarker("Certificates.the-former-certificate-stays-in-force"),
-            "the former certificate stays in force: {}",
+        LOG.warn("the former certificate stays in force: {}",
             reason);
       }
     }

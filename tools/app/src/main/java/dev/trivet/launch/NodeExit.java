@@ -1,7 +1,6 @@
 package dev.trivet.launch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.duties.Failures;
@@ -95,9 +94,7 @@ final class NodeExit {
         err.print("Exception in thread \"" + thread.getName() + "\" ");
         thrown.printStackTrace(err);
       } else if (Failures.isOverload(failure)) {
-        log.error(
-            getMarker("NodeExit.thread-failed"),
-            "thread {} failed, and the node continues",
+        log.error("thread {} failed, and the node continues",
             thread.getName(),
             failure);
       } else {
@@ -118,14 +115,10 @@ final class NodeExit {
       // First, because the failed part may hang while it closes, and so may the log.
       Thread.ofPlatform().daemon().name("last-resort").start(this::haltLater);
       if (failure instanceof TrivetException removal && removal.code() == ErrorCode.NOT_A_MEMBER) {
-        log.warn(
-            getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
-            "the node stops: {}",
+        log.warn("the node stops: {}",
             removal.getMessage());
       } else {
-        log.error(
-            getMarker("ServeCommand.the-node-stops-for-going-on-would-be-wrong"),
-            "the node stops after a fatal error",
+        log.error("the node stops after a fatal error",
             failure);
       }
     } catch (OutOfMemoryError e) {
@@ -145,9 +138,7 @@ final class NodeExit {
   private void haltWithoutMemory(Throwable failure) {
     reserve = null;
     try {
-      log.error(
-          getMarker("NodeExit.out-of-memory"),
-          "the node stops after a fatal error: thread {} is out of memory",
+      log.error("the node stops after a fatal error: thread {} is out of memory",
           Thread.currentThread().getName(),
           failure);
     } catch (RuntimeException | Error _) {

@@ -1,6 +1,5 @@
 package dev.trivet.launch;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.CharMatcher;
 import com.google.protobuf.Struct;
@@ -283,9 +282,9 @@ final class ServeCommand implements Callable<Integer> {
     TrivetException error = Errors.errorOf(failure);
     String text = error.getMessage() + "; next: " + Errors.nextStepOf(failure);
     if (error.code() == ErrorCode.INTERNAL) {
-      log.error(getMarker("ServeCommand.the-node-ends"), "the node ends: {}", text, failure);
+      log.error("the node ends: {}", text, failure);
     } else {
-      log.error(getMarker("ServeCommand.the-node-ends"), "the node ends: {}", text);
+      log.error("the node ends: {}", text);
     }
     return error.code().exitCode();
   }
@@ -299,9 +298,7 @@ final class ServeCommand implements Callable<Integer> {
       throw Protections.failure(options, missing);
     }
     LoggerFactory.getLogger(ServeCommand.class)
-        .warn(
-            getMarker("ServeCommand.insecure"),
-            "this node listens beyond loopback with --insecure, and its options lack {}",
+        .warn("this node listens beyond loopback with --insecure, and its options lack {}",
             Protections.describe(missing));
   }
 
@@ -400,9 +397,7 @@ final class ServeCommand implements Callable<Integer> {
       }
     } catch (TimeoutException | ExecutionException _) {
       LoggerFactory.getLogger(ServeCommand.class)
-          .warn(
-              getMarker("ServeCommand.stop-timed-out"),
-              "the node has not closed within {} ms, and exits now; acknowledged writes are on disk."
+          .warn("the node has not closed within {} ms, and exits now; acknowledged writes are on disk."
                   + " It was waiting at {}",
               STOP_MILLIS,
               List.of(serving.getStackTrace()));

@@ -16,8 +16,8 @@ import org.slf4j.event.Level;
  * event}, {@code logger}, {@code message}, and {@code error} if there is one. As text: time, level,
  * node, logger, message, and the stack trace on the same line.
  *
- * @param event a stable id for scripts and alerts. Trivet's statements pass it as their SLF4J
- *     marker, so it does not change with the class name or the wording.
+ * @param event identifies the statement. One that the manual names passes its id as an SLF4J marker,
+ *     so that it survives a change of the class or the wording. The others get a {@link #derivedId}.
  */
 record LogLine(
     Instant time,
@@ -64,14 +64,14 @@ record LogLine(
     return line.toString();
   }
 
-  /** The event id of a statement that has no explicit one, such as a library's. */
+  /** The event id of a statement that has no marker. */
   static String derivedId(String logger, String template) {
     String slug =
         NO_LETTERS
             .matcher(template.toLowerCase(Locale.ROOT))
             .replaceAll("-")
             .replaceAll("^-|-$", "");
-    return shortName(logger) + "." + slug.substring(0, Math.min(slug.length(), LONGEST_ID));
+    return shortName(logger) + (slug.isEmpty() ? "" : ".") + slug.substring(0, Math.min(slug.length(), LONGEST_ID));
   }
 
   private static String shortName(String logger) {

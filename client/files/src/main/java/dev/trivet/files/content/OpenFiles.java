@@ -1,6 +1,5 @@
 package dev.trivet.files.content;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.client.internal.threads.MountThreads;
@@ -201,22 +200,13 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
     synchronized (cache) {
       file.roundsLeft = ROUNDS_AFTER_FAILURE;
     }
-    boolean isOwned = ownership.owns(inode);
     if (lost > 0) {
-      LOG.error(
-          isOwned
-              ? getMarker("OpenFiles.bytes-or-more-of-inode-are-lost")
-              : getMarker("FileData.writes-lost"),
-          "{} bytes or more of inode {} are lost",
+      LOG.error("{} bytes or more of inode {} are lost",
           lost,
           inode,
           failure);
     } else {
-      LOG.warn(
-          isOwned
-              ? getMarker("OpenFiles.inode-could-not-be-written-back-yet")
-              : getMarker("FileData.write-back-failed"),
-          "inode {} could not be written back yet",
+      LOG.warn("inode {} could not be written back yet",
           inode,
           failure);
     }
@@ -251,9 +241,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
       Futures.join(file.flush());
       changes.awaitCommit(file.sequence());
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("OpenFiles.failed-to-write-back-inode"),
-          "failed to write back inode {}",
+      LOG.debug("failed to write back inode {}",
           file.number(),
           e);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.files.content;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
@@ -273,9 +272,7 @@ public final class VolumeSpace {
     }
     if (!isFullLogged) {
       isFullLogged = true;
-      LOG.warn(
-          getMarker("VolumeSpace.the-cluster-s-disks-have-no-room-for-volume-the-trash-holds-"),
-          "the cluster's disks have no room for volume {}; 'trivet df' shows what uses them",
+      LOG.warn("the cluster's disks have no room for volume {}; 'trivet df' shows what uses them",
           cluster.volumeName());
     }
     throw new ErrnoException(Errno.ENOSPC);
@@ -292,9 +289,7 @@ public final class VolumeSpace {
     try {
       changes.drain();
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("VolumeSpace.measuring-the-free-space-without-draining-the-journal"),
-          "measuring the free space without draining the journal",
+      LOG.debug("measuring the free space without draining the journal",
           e);
     }
   }
@@ -304,9 +299,7 @@ public final class VolumeSpace {
     try {
       measure(/* waits= */ false);
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("VolumeSpace.the-free-space-of-volume-could-not-be-refreshed"),
-          "the free space of volume {} could not be refreshed",
+      LOG.debug("the free space of volume {} could not be refreshed",
           cluster.volumeName(),
           e);
     }

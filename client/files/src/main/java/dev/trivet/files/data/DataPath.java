@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -180,9 +179,7 @@ public final class DataPath {
         if (StatusMapper.of(e, false).code() == ErrorCode.NO_ENTRY) {
           throw e;
         }
-        LOG.debug(
-            getMarker("DataPath.near-call-failed"),
-            "{} failed at the nearest node",
+        LOG.debug("{} failed at the nearest node",
             method.getBareMethodName(),
             e);
       }
@@ -255,9 +252,7 @@ public final class DataPath {
         }
       }
     } catch (StatusRuntimeException e) {
-      LOG.debug(
-          getMarker("DataPath.read-ahead-failed"),
-          "failed to read ahead in directory {}",
+      LOG.debug("failed to read ahead in directory {}",
           run.directory,
           e);
     } finally {
@@ -298,9 +293,7 @@ public final class DataPath {
             near(NEAR_READ_TIMEOUT),
             request.setMinIndex(index).build());
       } catch (StatusRuntimeException e) {
-        LOG.debug(
-            getMarker("DataPath.near-read-failed"),
-            "failed to read inode {} at the nearest node",
+        LOG.debug("failed to read inode {} at the nearest node",
             inode,
             e);
       }

@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.NearestCalls;
@@ -59,9 +58,7 @@ final class FramedReader {
       }
       return filled;
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("FramedReader.read-failed"),
-          "failed to read inode {} over a framed connection",
+      LOG.debug("failed to read inode {} over a framed connection",
           inode,
           e);
       return NearestCalls.UNSERVED;

@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.threads.BackgroundThreads;
@@ -208,9 +207,7 @@ final class ReadAhead {
         isLast = length < CHUNK_BYTES;
       } catch (RuntimeException e) {
         // The reader repeats the request and gets the error itself.
-        LOG.debug(
-            getMarker("ReadAhead.prefetch-failed"),
-            "failed to prefetch inode {} at {}",
+        LOG.debug("failed to prefetch inode {} at {}",
             inode,
             offset,
             e);

@@ -1,7 +1,6 @@
 package dev.trivet.files.feed;
 
 import static java.util.Objects.requireNonNull;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
@@ -139,7 +138,7 @@ public final class ChangeFollower {
         onNews.run();
       } catch (TrivetException e) {
         isPushed = false;
-        LOG.debug(getMarker("ChangeFollower.poll-failed"), "failed to poll for changes", e);
+        LOG.debug("failed to poll for changes", e);
         Thread.sleep(RETRY);
       }
     }

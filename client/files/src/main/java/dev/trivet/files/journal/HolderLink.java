@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.holders.HolderNetwork;
@@ -77,9 +76,7 @@ final class HolderLink {
   }
 
   private void failed(AppendQuorum quorum, TrivetException cause) {
-    LOG.debug(
-        getMarker("HolderLink.append-failed"),
-        "{} has not stored a journal append: {}",
+    LOG.debug("{} has not stored a journal append: {}",
         connection.memberName(),
         cause.getMessage());
     isRejected = true;

@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
@@ -84,9 +83,7 @@ final class HolderLinks {
     try {
       add(endpoint, new HolderLink(network.connect(endpoint, CONNECT_LIMIT)));
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("HolderLinks.connect-failed"),
-          "no journal connection to {}: {}",
+      LOG.debug("no journal connection to {}: {}",
           endpoint,
           e.getMessage());
     } finally {

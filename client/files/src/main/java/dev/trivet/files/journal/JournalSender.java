@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -253,9 +252,7 @@ final class JournalSender implements Runnable {
     }
     if (!isStalled) {
       isStalled = true;
-      LOG.warn(
-          getMarker("JournalSender.stalled"),
-          "no space for accepted changes; retrying, and rejecting new ones",
+      LOG.warn("no space for accepted changes; retrying, and rejecting new ones",
           rejection);
     }
     journal.fail(rejection, false);

@@ -1,6 +1,5 @@
 package dev.trivet.files.locks;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
@@ -105,8 +104,7 @@ final class ClusterLocks {
     try {
       files.flushUnowned();
     } catch (TrivetException e) {
-      LOG.warn(
-          getMarker("SharedLocks.write-back-failed"), "failed to write back before an unlock", e);
+      LOG.warn("failed to write back before an unlock", e);
     }
   }
 }

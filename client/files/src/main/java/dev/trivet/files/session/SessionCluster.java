@@ -1,6 +1,5 @@
 package dev.trivet.files.session;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.session.RenewalAcknowledgements;
@@ -64,9 +63,7 @@ public record SessionCluster(VolumeSession session) implements Cluster, Metadata
   @Override
   public void fence(RuntimeException cause) {
     if (!session.isOver()) {
-      LOG.error(
-          getMarker("StoredFiles.journal-failed"),
-          "failed to commit accepted changes of volume {}: the mount is fenced",
+      LOG.error("failed to commit accepted changes of volume {}: the mount is fenced",
           session.volume(),
           cause);
       session.fence();

@@ -1,6 +1,5 @@
 package dev.trivet.files.session;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.internal.session.SessionListener;
 import dev.trivet.client.internal.session.SessionRetries;
@@ -37,7 +36,7 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
   public void renewed(SessionResponse response) {
     data.renewed(response.getLogIndex());
     if (outage.ended()) {
-      LOG.info(getMarker("VolumeSession.renewed-again"), "volume {} is connected again", volume);
+      LOG.info("volume {} is connected again", volume);
     }
   }
 
@@ -67,7 +66,7 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
 
   @Override
   public void retrying(String method, TrivetException error) {
-    LOG.debug(getMarker("SessionCalls.is-tried-again"), "retrying {}", method, error);
+    LOG.debug("retrying {}", method, error);
     if (DelegationRules.isNotReturned(error)) {
       Caller.recallContinues();
     }
@@ -75,7 +74,7 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
 
   @Override
   public void givenUp(String method, TrivetException error) {
-    LOG.error(getMarker("SessionCalls.is-given-up-after-s"), "gave up retrying {}", method, error);
+    LOG.error("gave up retrying {}", method, error);
   }
 
   @Override
@@ -83,26 +82,20 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
     if (!outage.failed(SessionRetries.isOutage(error.code()) ? "unavailable" : error.code())) {
       return;
     }
-    LOG.warn(
-        getMarker("VolumeSession.a-renewal-of-volume-failed"),
-        "a renewal of volume {} failed: {}; retrying",
+    LOG.warn("a renewal of volume {} failed: {}; retrying",
         volume,
         error.getMessage());
   }
 
   @Override
   public void lost() {
-    LOG.error(
-        getMarker("VolumeSession.the-session-of-volume-is-over-the-mount-answers-eio-from-now"),
-        "the session of volume {} is over: a mount answers EIO from now on, and a Java file system needs a new session",
+    LOG.error("the session of volume {} is over: a mount answers EIO from now on, and a Java file system needs a new session",
         volume);
   }
 
   @Override
   public void closeFailed(TrivetException error) {
-    LOG.warn(
-        getMarker("VolumeSession.volume-becomes-free-when-its-session-expires"),
-        "volume {} becomes free when its session expires",
+    LOG.warn("volume {} becomes free when its session expires",
         volume,
         error);
   }

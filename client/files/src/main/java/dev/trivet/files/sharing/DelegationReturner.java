@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
@@ -115,9 +114,7 @@ final class DelegationReturner {
       if (parts.cluster().isOver()) {
         return;
       }
-      LOG.warn(
-          getMarker("SharedMount.switch-failed"),
-          "failed to commit all writes before a change of the volume's mounts or owners; retrying",
+      LOG.warn("failed to commit all writes before a change of the volume's mounts or owners; retrying",
           e);
       Thread.sleep(RETRY);
     }

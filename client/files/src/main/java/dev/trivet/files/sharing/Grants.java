@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.common.BoundedMap;
@@ -145,7 +144,7 @@ final class Grants {
         ask(offer);
       }
     } catch (TrivetException e) {
-      LOG.debug(getMarker("Grants.request-failed"), "failed to ask for delegations", e);
+      LOG.debug("failed to ask for delegations", e);
     }
   }
 

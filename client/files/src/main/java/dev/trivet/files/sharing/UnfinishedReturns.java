@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.RangeSet;
@@ -101,9 +100,7 @@ final class UnfinishedReturns {
     Stall last = stalls.put(inode, new Stall(cause, parts.cluster().nanoTime()));
     hasNewStall |= last == null || last.cause() != cause;
     if (last == null && !parts.cluster().isOver()) {
-      LOG.warn(
-          getMarker("Returns.stalled"),
-          "failed to store the changes of inode {}, so other mounts cannot use it; retrying: {}",
+      LOG.warn("failed to store the changes of inode {}, so other mounts cannot use it; retrying: {}",
           inode,
           failure.getMessage());
     }

@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
@@ -124,9 +123,7 @@ final class DirtyPages {
     if (errno != 0) {
       if (!isFailureLogged && !isClosed) {
         isFailureLogged = true;
-        LOG.warn(
-            getMarker("DirtyPages.write-back-failed"),
-            "failed to write back the mapped files of {}: errno {}",
+        LOG.warn("failed to write back the mapped files of {}: errno {}",
             directory,
             errno);
       }

@@ -189,8 +189,7 @@ public final class FuseConnection implements AutoCloseable {
           setting, String.valueOf(MAX_TRANSFER_BYTES >> 10), StandardOpenOption.WRITE);
     } catch (IOException e) {
       // Usual in a container. The mount's own read-ahead still fetches 1 MiB at a time.
-      LOG.debug(
-          getMarker("FuseConnection.read-ahead-not-raised"), "failed to write {}", setting, e);
+      LOG.debug("failed to write {}", setting, e);
     }
   }
 
@@ -263,9 +262,7 @@ public final class FuseConnection implements AutoCloseable {
     if (isServed()) {
       int errno = Mounts.abort(directory);
       if (errno != 0) {
-        LOG.warn(
-            getMarker("FuseConnection.is-in-use-errno-its-users-get-errors-from-now-on"),
-            "{} is in use (errno {}): its users get errors from now on",
+        LOG.warn("{} is in use (errno {}): its users get errors from now on",
             directory,
             errno);
         Mounts.detach(directory);
@@ -281,7 +278,7 @@ public final class FuseConnection implements AutoCloseable {
     try {
       Mounts.detachDead(directory);
     } catch (IOException e) {
-      LOG.warn(getMarker("FuseConnection.detach-failed"), "failed to detach {}", directory, e);
+      LOG.warn("failed to detach {}", directory, e);
     }
   }
 
@@ -300,9 +297,7 @@ public final class FuseConnection implements AutoCloseable {
     try {
       return Objects.equals(device, Mounts.deviceAt(directory));
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("FuseConnection.the-table-of-mounts-cannot-be-read-is-taken-for-the-one-serv"),
-          "failed to read the mount table; assuming that {} is still mounted",
+      LOG.warn("failed to read the mount table; assuming that {} is still mounted",
           directory,
           e);
       return true;

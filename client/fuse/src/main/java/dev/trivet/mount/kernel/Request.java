@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
@@ -291,9 +290,7 @@ public final class Request {
     long result = DeviceCalls.write(state, descriptor, response.out(), length);
     // ENOENT: the request was interrupted or aborted; ENODEV: unmounted meanwhile.
     if (result < 0 && result != -Errno.ENOENT && result != -Errno.ENODEV) {
-      LOG.error(
-          getMarker("Request.the-kernel-refused-the-answer-to-opcode-errno-length"),
-          "the kernel refused the answer to opcode {}: errno {}, length {}",
+      LOG.error("the kernel refused the answer to opcode {}: errno {}, length {}",
           opcode(),
           -result,
           length);

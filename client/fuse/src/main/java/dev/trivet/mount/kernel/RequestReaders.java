@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.Errno;
@@ -426,9 +425,7 @@ final class RequestReaders {
       return;
     }
     if (errno != Errno.ENODEV) {
-      LOG.error(
-          getMarker("FuseConnection.reading-dev-fuse-for-failed-errno"),
-          "reading /dev/fuse for {} failed: errno {}",
+      LOG.error("reading /dev/fuse for {} failed: errno {}",
           directory,
           errno);
     }
@@ -465,9 +462,7 @@ final class RequestReaders {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      LOG.error(
-          getMarker("FuseConnection.opcode-on-inode-failed"),
-          "opcode {} on inode {} failed",
+      LOG.error("opcode {} on inode {} failed",
           request.opcode(),
           request.node(),
           e);

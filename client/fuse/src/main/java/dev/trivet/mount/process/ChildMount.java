@@ -1,6 +1,5 @@
 package dev.trivet.mount.process;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.collect.Queues;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -138,9 +137,7 @@ public final class ChildMount implements ServedMount {
         var _ = reports.offer(report);
       }
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("ChildMount.unreadable"),
-          "failed to read from the process that serves {}",
+      LOG.warn("failed to read from the process that serves {}",
           mountpoint,
           e);
     } finally {
@@ -160,9 +157,7 @@ public final class ChildMount implements ServedMount {
     ended.countDown();
     var _ = reports.offer(latest);
     if (hasDied) {
-      LOG.error(
-          getMarker("ChildMount.died"),
-          "the process that served {} exited with code {}; writes that were not synced may be lost",
+      LOG.error("the process that served {} exited with code {}; writes that were not synced may be lost",
           mountpoint,
           exitCode);
     }
@@ -186,8 +181,7 @@ public final class ChildMount implements ServedMount {
         if (!LogLines.replay(line)) {
           output.accumulateAndGet(
               line, (all, next) -> all.length() < MAX_OUTPUT_CHARS ? all + "\n" + next : all);
-          LOG.warn(
-              getMarker("ChildMount.output"), "the process that serves {}: {}", mountpoint, line);
+          LOG.warn("the process that serves {}: {}", mountpoint, line);
         }
       }
     } catch (IOException _) {
@@ -253,7 +247,7 @@ public final class ChildMount implements ServedMount {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (IOException e) {
-      LOG.warn(getMarker("ChildMount.detach-failed"), "failed to detach {}", mountpoint, e);
+      LOG.warn("failed to detach {}", mountpoint, e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.mount.process;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -113,7 +112,7 @@ final class CopiedClasses {
     } catch (NoSuchFileException _) {
       // The other process has removed them.
     } catch (IOException e) {
-      LOG.warn(getMarker("CopiedClasses.not-removed"), "failed to remove {}", directory, e);
+      LOG.warn("failed to remove {}", directory, e);
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.mount.requests;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
@@ -186,9 +185,7 @@ public final class VolumeFileSystem implements RequestHandler {
       change = beginChange(files, request);
       errno = answer(files, request, hasMappedPages) ? 0 : Errno.ENOSYS;
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("VolumeFileSystem.opcode-on-inode"),
-          "opcode {} on inode {}",
+      LOG.debug("opcode {} on inode {}",
           request.opcode(),
           request.node(),
           e);

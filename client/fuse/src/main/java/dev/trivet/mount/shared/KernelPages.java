@@ -1,6 +1,5 @@
 package dev.trivet.mount.shared;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.files.posix.ErrnoException;
@@ -275,9 +274,7 @@ public final class KernelPages {
       return true;
     }
     if (!isFailing && !isClosed) {
-      LOG.warn(
-          getMarker("KernelPages.drop-failed"),
-          "failed to open inode {} through {} with /bin/sh; open files may show outdated data, and"
+      LOG.warn("failed to open inode {} through {} with /bin/sh; open files may show outdated data, and"
               + " locks fail",
           inode,
           connected.channel().directory());

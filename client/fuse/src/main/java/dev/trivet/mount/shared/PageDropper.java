@@ -1,7 +1,6 @@
 package dev.trivet.mount.shared;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
@@ -185,7 +184,7 @@ final class PageDropper {
         process.destroyForcibly();
       }
     } catch (IOException e) {
-      LOG.debug(getMarker("PageDropper.shell-failed"), "the shell that drops pages failed", e);
+      LOG.debug("the shell that drops pages failed", e);
     } finally {
       ended().forEach(drop -> drop.done.complete(false));
     }

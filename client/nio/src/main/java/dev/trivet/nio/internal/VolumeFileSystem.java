@@ -2,7 +2,6 @@ package dev.trivet.nio.internal;
 
 import static com.google.common.base.Preconditions.checkArgument;
 import static java.util.Objects.requireNonNull;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.collect.MapMaker;
 import dev.trivet.nio.internal.vfs.Inodes;
@@ -73,7 +72,7 @@ final class VolumeFileSystem extends FileSystem {
         Runtime.getRuntime().removeShutdownHook(exitHook);
       }
     } catch (IllegalStateException e) {
-      LOG.debug(getMarker("VolumeFileSystem.exiting"), "the JVM is already exiting", e);
+      LOG.debug("the JVM is already exiting", e);
     }
   }
 
@@ -82,9 +81,7 @@ final class VolumeFileSystem extends FileSystem {
       volume.sync(EXIT_WAIT);
     } catch (IOException e) {
       if (isOpen) {
-        LOG.error(
-            getMarker("VolumeFileSystem.sync-at-exit-failed"),
-            "failed to store all changes of the volume {} before exiting",
+        LOG.error("failed to store all changes of the volume {} before exiting",
             volume.name(),
             e);
       }

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -55,7 +54,7 @@ public final class VolumeUrls extends URLStreamHandlerProvider {
     } catch (ReflectiveOperationException | LinkageError e) {
       // Not a field: the JDK loads this class whenever a program uses any unusual URL.
       Logger log = LoggerFactory.getLogger(VolumeUrls.class);
-      log.debug(getMarker("VolumeUrls.not-registered"), "trivet URLs have no handler", e);
+      log.debug("trivet URLs have no handler", e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.gson.JsonParseException;
 import dev.trivet.docker.http.Json;
@@ -61,9 +60,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
 
   @Override
   public void exceptionCaught(ChannelHandlerContext connection, Throwable cause) {
-    LOG.debug(
-        getMarker("DriverConnection.a-connection-of-the-engine-ended"),
-        "a connection from Docker failed",
+    LOG.debug("a connection from Docker failed",
         cause);
     var _ = connection.close();
   }
@@ -82,7 +79,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
       return driver.answer(path, request);
     } catch (RuntimeException e) {
       // Catches everything: without a response, the Docker daemon would wait forever.
-      LOG.error(getMarker("DriverConnection.failed"), "{} failed", path, e);
+      LOG.error("{} failed", path, e);
       return VolumeDriver.error("this is a bug, please report it: " + e);
     }
   }

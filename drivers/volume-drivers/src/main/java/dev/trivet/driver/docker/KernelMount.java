@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.metrics.MetricsPage;
@@ -77,7 +76,7 @@ final class KernelMount implements OpenMount {
       Path next = Files.write(file.resolveSibling("users.new"), content);
       Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      LOG.warn(getMarker("KernelMount.users-not-saved"), "failed to write {}", file, e);
+      LOG.warn("failed to write {}", file, e);
       // An outdated list would let the next driver unmount under a container.
       var _ = file.toFile().delete();
     }
@@ -148,9 +147,7 @@ final class KernelMount implements OpenMount {
         mount.suspend();
       }
     } catch (IOException e) {
-      LOG.error(
-          getMarker("KernelMount.suspend-failed"),
-          "failed to hand over the mount of volume {}",
+      LOG.error("failed to hand over the mount of volume {}",
           names.volume(),
           e);
       keeper.drop(names.queue());
@@ -171,7 +168,7 @@ final class KernelMount implements OpenMount {
         mount.close();
       }
     } catch (IOException e) {
-      LOG.warn(getMarker("KernelMount.state-not-deleted"), "failed to delete {}", place.state(), e);
+      LOG.warn("failed to delete {}", place.state(), e);
     }
   }
 }

@@ -1,7 +1,6 @@
 package dev.trivet.driver.docker;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -60,9 +59,7 @@ final class KnownVolumes implements AutoCloseable {
     } catch (NoSuchFileException _) {
       return new KnownVolumes(file, List.of());
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("KnownVolumes.cannot-read-the-known-volume-names-from"),
-          "cannot read the known volume names from {}: {}",
+      LOG.warn("cannot read the known volume names from {}: {}",
           file,
           e.toString());
       return new KnownVolumes(file, List.of());
@@ -85,9 +82,7 @@ final class KnownVolumes implements AutoCloseable {
         isDirty = true;
       } else if (!isLimitReported) {
         isLimitReported = true;
-        LOG.warn(
-            getMarker("KnownVolumes.the-driver-remembers-at-most-volume-names-is-left-out"),
-            "the driver remembers at most {} volume names; {} is left out",
+        LOG.warn("the driver remembers at most {} volume names; {} is left out",
             MAX_NAMES,
             name);
       }
@@ -128,9 +123,7 @@ final class KnownVolumes implements AutoCloseable {
       }
       if (!isFailureReported) {
         isFailureReported = true;
-        LOG.warn(
-            getMarker("KnownVolumes.cannot-save-the-known-volume-names-to"),
-            "cannot save the known volume names to {}: {}",
+        LOG.warn("cannot save the known volume names to {}: {}",
             file,
             e.toString());
       }

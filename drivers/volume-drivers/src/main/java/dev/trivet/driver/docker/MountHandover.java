@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -91,9 +90,7 @@ final class MountHandover {
             .toList();
     threads.forEach(Uninterruptibles::joinUninterruptibly);
     if (!threads.isEmpty()) {
-      LOG.info(
-          getMarker("MountHandover.suspended"),
-          "left {} mounts to the next driver",
+      LOG.info("left {} mounts to the next driver",
           threads.size());
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import io.netty.bootstrap.ServerBootstrap;
@@ -115,9 +114,7 @@ final class PluginSocket implements AutoCloseable {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException _) {
-      LOG.warn(
-          getMarker("PluginSocket.calls-of-the-engine-were-still-under-way-at-the-end"),
-          "calls from Docker were still in flight at shutdown");
+      LOG.warn("calls from Docker were still in flight at shutdown");
     }
     connections.close().awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
     loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)

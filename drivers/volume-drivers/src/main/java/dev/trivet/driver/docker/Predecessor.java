@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
@@ -56,9 +55,7 @@ final class Predecessor {
       if (ACCEPTED.equals(obstacle)) {
         return;
       }
-      LOG.warn(
-          getMarker("Predecessor.not-replaced"),
-          "cannot take over from the running driver yet: {}",
+      LOG.warn("cannot take over from the running driver yet: {}",
           obstacle);
       try {
         Thread.sleep(BACKOFF);

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Task;
@@ -108,9 +107,7 @@ public final class VolumeOptions {
       return isFinal ? Result.APPLIED : Result.POSTPONED;
     }
     if (changesSettings) {
-      LOG.info(
-          getMarker("VolumeOptions.applied"),
-          "applied the changed options of volume {}",
+      LOG.info("applied the changed options of volume {}",
           update.getName());
     }
     return update.hasShared() ? Result.NEEDS_NEW_MOUNT : Result.APPLIED;

@@ -1,6 +1,5 @@
 package dev.trivet.api.etcd.coordination;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.Calls;
@@ -231,9 +230,7 @@ final class WaitQueue {
       leaveUntouched(key, revision);
       return true;
     } catch (TrivetException e) {
-      LOG.debug(
-          getMarker("Line.a-place-in-a-line-was-not-given-up"),
-          "a place in a line was not given up",
+      LOG.debug("a place in a line was not given up",
           e);
       return !IdempotentTransactions.isRetriable(e.code());
     }
@@ -308,9 +305,7 @@ final class WaitQueue {
           try {
             step.run();
           } catch (RuntimeException e) {
-            LOG.debug(
-                getMarker("Line.a-place-in-a-line-was-not-given-up-its-lease-will"),
-                "A place in a line was not given up, its lease will",
+            LOG.debug("A place in a line was not given up, its lease will",
                 e);
           }
         });

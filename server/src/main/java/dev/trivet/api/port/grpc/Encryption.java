@@ -1,6 +1,5 @@
 package dev.trivet.api.port.grpc;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -89,9 +88,7 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
         case ProtocolNegotiationEvent negotiation -> ready = negotiation;
         case SslHandshakeCompletionEvent done when done.isSuccess() -> begin(context);
         case SslHandshakeCompletionEvent done -> {
-          LOG.debug(
-              getMarker("Encryption.no-tls-with"),
-              "no TLS with {}",
+          LOG.debug("no TLS with {}",
               context.channel(),
               done.cause());
           var _ = context.close();
@@ -114,7 +111,7 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      LOG.debug(getMarker("Encryption.no-tls-with"), "no TLS with {}", context.channel(), cause);
+      LOG.debug("no TLS with {}", context.channel(), cause);
       var _ = context.close();
     }
   }

@@ -48,7 +48,7 @@ public final class HttpConnections {
                 idleTimeout,
                 DRAIN_TIMEOUT,
                 new HttpDecoderConfig(),
-                getMarker("HttpConnection.http-connection-closed")));
+                getMarker("HttpConnections.closed")));
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.trivet.api.port.http;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.RequestMemory;
@@ -76,9 +75,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       });
     } catch (RejectedExecutionException e) {
       memory.close();
-      LOG.debug(
-          getMarker("HttpConnection.the-port-closes-connection-closed-before"),
-          "the port is closing; dropping the request for {}",
+      LOG.debug("the port is closing; dropping the request for {}",
           call.path(),
           e);
       exchange.abort();

@@ -1,6 +1,5 @@
 package dev.trivet.api.port.http;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.port.limits.OutboundLimits;
@@ -116,9 +115,7 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
 
   @Override
   public void exceptionCaught(ChannelHandlerContext there, Throwable cause) {
-    LOG.debug(
-        getMarker("WebSocketConnection.websocket-closed"),
-        "WebSocket {} closed",
+    LOG.debug("WebSocket {} closed",
         there.channel(),
         cause);
     var _ = there.close();

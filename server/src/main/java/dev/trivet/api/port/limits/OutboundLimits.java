@@ -1,6 +1,5 @@
 package dev.trivet.api.port.limits;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.netty.channel.Channel;
@@ -77,9 +76,7 @@ public final class OutboundLimits {
   private void evict() {
     List<Usage> victims = selectVictims();
     if (!victims.isEmpty()) {
-      LOG.warn(
-          getMarker("OutboundLimits.connections-closed"),
-          "closing {} connections whose clients do not read their responses, the first from {}",
+      LOG.warn("closing {} connections whose clients do not read their responses, the first from {}",
           victims.size(),
           victims.getFirst().share().channel.remoteAddress());
       victims.forEach(victim -> victim.share().disconnect());

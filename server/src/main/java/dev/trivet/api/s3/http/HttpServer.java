@@ -69,7 +69,7 @@ public final class HttpServer implements AutoCloseable {
                 limits.idleTimeout(),
                 limits.idleTimeout(),
                 decoding,
-                getMarker("Connection.closing-the-s3-connection")));
+                getMarker("HttpServer.closed")));
   }
 
   /** Binds the address and returns the port, which is chosen freely if the address has port 0. */

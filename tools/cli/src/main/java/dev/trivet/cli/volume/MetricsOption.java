@@ -1,7 +1,6 @@
 package dev.trivet.cli.volume;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.net.HostAndPort;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -66,9 +65,7 @@ final class MetricsOption implements CommandScoped {
         } catch (IOException e) {
           if (attempt == WARN_AFTER_ATTEMPTS) {
             LoggerFactory.getLogger(MetricsOption.class)
-                .warn(
-                    getMarker("MetricsOption.address-in-use"),
-                    "cannot serve metrics at {} yet: {}",
+                .warn("cannot serve metrics at {} yet: {}",
                     local,
                     e.getMessage());
           }

@@ -1,7 +1,6 @@
 package dev.trivet.nio.internal.vfs;
 
 import static com.google.common.base.Preconditions.checkState;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -275,7 +274,7 @@ final class Calls {
       } catch (Exception | Error e) {
         result.completeExceptionally(e);
         if (isAbandoned) {
-          LOG.debug(getMarker("Calls.abandoned-call-failed"), "an abandoned call failed", e);
+          LOG.debug("an abandoned call failed", e);
         }
       } finally {
         ended(this);

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
@@ -521,7 +520,7 @@ public final class Handle {
       }
       close();
     } catch (IOException | ClosedFileSystemException e) {
-      LOG.debug(getMarker("Handle.leaked-file-not-closed"), "failed to close {}", path, e);
+      LOG.debug("failed to close {}", path, e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -54,9 +53,7 @@ final class Losses {
       hasFiles.set(true);
       ended.hasLostChanges.set(true);
       sessions.incrementAndGet();
-      LOG.error(
-          getMarker("Losses.changes-lost"),
-          "the session of volume {} has ended before all changes were durable; {} files may have"
+      LOG.error("the session of volume {} has ended before all changes were durable; {} files may have"
               + " lost writes",
           volume,
           outcome.lostFiles().size());

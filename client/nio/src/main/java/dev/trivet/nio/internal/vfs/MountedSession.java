@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
@@ -131,8 +130,7 @@ final class MountedSession {
               watches.modified(inode);
             }
           } catch (TrivetException | ErrnoException e) {
-            LOG.debug(
-                getMarker("Core.watched-file-unreadable"), "failed to read inode {}", inode, e);
+            LOG.debug("failed to read inode {}", inode, e);
           }
         }
       }

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.TrivetClient;
@@ -167,12 +166,12 @@ final class Sessions {
     }
     attempt.ended.countDown();
     if (next != null && isUsed) {
-      LOG.info(getMarker("Sessions.reopened"), "volume {} has a new session", name);
+      LOG.info("volume {} has a new session", name);
       watches.reportGap();
     } else if (next != null) {
       next.close(System.nanoTime());
     } else if (failed != null && isUsed && (earlier == null || earlier.code() != failed.code())) {
-      LOG.warn(getMarker("Sessions.reopening-failed"), "volume {}: {}", name, describe(failed));
+      LOG.warn("volume {}: {}", name, describe(failed));
     }
   }
 

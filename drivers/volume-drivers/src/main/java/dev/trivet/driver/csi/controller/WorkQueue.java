@@ -1,7 +1,6 @@
 package dev.trivet.driver.csi.controller;
 
 import static java.util.stream.Collectors.toSet;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.driver.csi.kubernetes.ApiException;
 import dev.trivet.driver.csi.kubernetes.ApiObject;
@@ -101,9 +100,7 @@ public final class WorkQueue implements Reconciler {
         || now - attempts.reportedNanos > REPORT_INTERVAL.toNanos()) {
       attempts.reported = message;
       attempts.reportedNanos = now;
-      LOG.warn(
-          getMarker("WorkQueue.failed"),
-          "{} for {}: {}",
+      LOG.warn("{} for {}: {}",
           task.failureReason(),
           task.resource().path(object),
           message);

@@ -1,7 +1,6 @@
 package dev.trivet.driver.csi.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.common.base.Ascii;
 import com.google.gson.Gson;
@@ -187,9 +186,7 @@ public final class KubernetesApi implements AutoCloseable {
                   Map.entry("lastTimestamp", now),
                   Map.entry("count", 1)));
     } catch (ApiException e) {
-      LOG.warn(
-          getMarker("KubernetesApi.event-failed"),
-          "failed to record the event {}: {}",
+      LOG.warn("failed to record the event {}: {}",
           reason,
           e.getMessage());
     }

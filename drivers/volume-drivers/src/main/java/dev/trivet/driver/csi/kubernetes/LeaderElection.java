@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.kubernetes;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -90,7 +89,7 @@ public final class LeaderElection implements Reconciler {
     if (acquire(lease)) {
       renewedNanos = sentNanos;
       if (term == null) {
-        LOG.info(getMarker("LeaderElection.elected"), "this driver now runs the controller");
+        LOG.info("this driver now runs the controller");
         term = Reconcilers.start(duties.get(), () -> isRenewedWithin(DURATION));
       }
     }
@@ -136,7 +135,7 @@ public final class LeaderElection implements Reconciler {
     if (term != null) {
       term.close();
       term = null;
-      LOG.info(getMarker("LeaderElection.ended"), "this driver no longer runs the controller");
+      LOG.info("this driver no longer runs the controller");
     }
   }
 

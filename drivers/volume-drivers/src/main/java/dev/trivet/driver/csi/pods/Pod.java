@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.pods;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.driver.csi.kubernetes.ApiException;
 import dev.trivet.driver.csi.kubernetes.ApiObject;
@@ -91,8 +90,7 @@ public record Pod(KubernetesApi api, ApiObject object) {
       if (!PERMANENT_REJECTIONS.contains(e.status())) {
         throw e;
       }
-      LOG.warn(
-          getMarker("Pod.status-rejected"), "failed to set a pod's status: {}", e.getMessage());
+      LOG.warn("failed to set a pod's status: {}", e.getMessage());
     }
   }
 
@@ -103,7 +101,7 @@ public record Pod(KubernetesApi api, ApiObject object) {
 
   /** Logs a warning, and records it as an event. */
   public void warn(String reason, String message) {
-    LOG.warn(getMarker("Pod.warning"), "pod {}/{}: {}", object.namespace(), object.name(), message);
+    LOG.warn("pod {}/{}: {}", object.namespace(), object.name(), message);
     api.event(object, "Pod", true, reason, message);
   }
 

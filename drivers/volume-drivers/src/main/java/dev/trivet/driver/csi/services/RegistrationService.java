@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.services;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.proto.csi.NoFields;
 import dev.trivet.proto.csi.PluginInfo;
@@ -31,12 +30,9 @@ public record RegistrationService(String driverName, Path csiSocket) {
 
   private NoFields notified(RegistrationStatus status) {
     if (status.getPluginRegistered()) {
-      LOG.info(
-          getMarker("RegistrationService.registered"), "kubelet has registered {}", driverName);
+      LOG.info("kubelet has registered {}", driverName);
     } else {
-      LOG.warn(
-          getMarker("RegistrationService.rejected"),
-          "kubelet failed to register {}: {}",
+      LOG.warn("kubelet failed to register {}: {}",
           driverName,
           status.getError());
     }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.services;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -68,7 +67,7 @@ final class UnaryService {
     } catch (IOException e) {
       fail(response, ErrorCode.LOCAL_IO, e.toString());
     } catch (RuntimeException e) {
-      LOG.error(getMarker("UnaryService.failed"), "a CSI call failed", e);
+      LOG.error("a CSI call failed", e);
       fail(response, ErrorCode.INTERNAL, e.toString());
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.ContainerSummary;
@@ -87,9 +86,7 @@ final class OomScores {
   }
 
   private static void warn(String reason) {
-    LOG.warn(
-        getMarker("OomScores.failed"),
-        "failed to lower an OOM score, so Linux may kill Trivet before an application: {}",
+    LOG.warn("failed to lower an OOM score, so Linux may kill Trivet before an application: {}",
         reason);
   }
 }

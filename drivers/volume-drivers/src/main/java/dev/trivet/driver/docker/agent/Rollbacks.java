@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
@@ -58,9 +57,7 @@ final class Rollbacks {
 
   private void complete(Service service, Json spec) {
     RollbackTarget.complete(swarm.docker().swarm(), service, spec);
-    LOG.info(
-        getMarker("Rollbacks.completed"),
-        "service {} was rolled back, and returns to its previous settings",
+    LOG.info("service {} was rolled back, and returns to its previous settings",
         service.name());
   }
 }

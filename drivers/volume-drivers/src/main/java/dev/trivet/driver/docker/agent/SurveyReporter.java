@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.common.DriverRole;
 import dev.trivet.docker.model.DockerApi;
@@ -99,9 +98,7 @@ final class SurveyReporter {
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED && !hasWarned) {
         hasWarned = true;
-        LOG.warn(
-            getMarker("SurveyReporter.denied"),
-            "the swarm's services are not checked until the driver's user has the role {}",
+        LOG.warn("the swarm's services are not checked until the driver's user has the role {}",
             DriverRole.NAME);
       }
       return false;

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.failover;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.Decision;
@@ -98,9 +97,7 @@ final class EvictionSteps {
             .toList();
     for (Decision removal : removals) {
       if (mayEvict(id) && swarm.removeTask(removal.task().id())) {
-        LOG.warn(
-            getMarker("Evictions.moved"),
-            "removed task {} of service {} from the lost server {}, so that swarm replaces it",
+        LOG.warn("removed task {} of service {} from the lost server {}, so that swarm replaces it",
             removal.task().id(),
             removal.service().name(),
             lost.hostname());
@@ -126,9 +123,7 @@ final class EvictionSteps {
     if (!EvictionLabels.isEvicted(server) || !server.availability().equals("pause")) {
       return false;
     }
-    LOG.warn(
-        getMarker("Evictions.paused"),
-        "paused server {}, because a majority of the managers get no response from it",
+    LOG.warn("paused server {}, because a majority of the managers get no response from it",
         server.hostname());
     return true;
   }
@@ -159,9 +154,7 @@ final class EvictionSteps {
     if (isEvicted && isPaused && probes.hasReturned(id)) {
       ready.remove(id);
       release(swarm, server);
-      LOG.info(
-          getMarker("Evictions.returned"),
-          "server {} responds, and is active again",
+      LOG.info("server {} responds, and is active again",
           server.hostname());
     } else if (isEvicted && !isPaused) {
       // An operator has changed the availability, so only the label is left to remove.
@@ -169,9 +162,7 @@ final class EvictionSteps {
     } else if ((isEvicted || probes.isLost(id)) && hasOutlastedHeartbeats(swarm, server)) {
       ready.remove(id);
       swarm.updateServer(id, EvictionLabels::markHidden);
-      LOG.warn(
-          getMarker("Evictions.hidden"),
-          "swarm still hears server {}, so it is not evicted until it has responded again; a firewall may drop its ports 2377 and 7946",
+      LOG.warn("swarm still hears server {}, so it is not evicted until it has responded again; a firewall may drop its ports 2377 and 7946",
           server.hostname());
     }
   }

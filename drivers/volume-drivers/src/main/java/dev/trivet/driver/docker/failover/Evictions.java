@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.failover;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.DutyRunner;
 import io.grpc.StatusRuntimeException;
@@ -89,9 +88,7 @@ public final class Evictions implements AutoCloseable {
     checks = found.isEmpty() ? 0 : Math.min(checks + 1, FAILED_CHECKS);
     String lasting = checks == FAILED_CHECKS ? found : "";
     if (!lasting.isEmpty() && !lasting.equals(problem)) {
-      LOG.warn(
-          getMarker("Evictions.unavailable"),
-          "a failover may have to wait for swarm, because this manager {}",
+      LOG.warn("a failover may have to wait for swarm, because this manager {}",
           lasting);
     }
     problem = lasting;

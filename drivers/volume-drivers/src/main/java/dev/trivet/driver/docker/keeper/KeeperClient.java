@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.keeper;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
@@ -105,7 +104,7 @@ public final class KeeperClient implements AutoCloseable {
     for (Map.Entry<String, Descriptor> each : descriptors.entrySet()) {
       require(request(DescriptorStore.PUT + each.getKey(), each.getValue()));
     }
-    LOG.info(getMarker("KeeperClient.connected"), "connected to the keeper");
+    LOG.info("connected to the keeper");
   }
 
   /** Takes ownership of a descriptor. */
@@ -151,9 +150,7 @@ public final class KeeperClient implements AutoCloseable {
     if (socket != null) {
       socket.close();
       socket = null;
-      LOG.warn(
-          getMarker("KeeperClient.disconnected"),
-          "lost the keeper, so mounts would end with this process: {}",
+      LOG.warn("lost the keeper, so mounts would end with this process: {}",
           cause.getMessage());
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
@@ -46,9 +45,7 @@ final class ForgottenTasks {
     try (SwarmControl control = new SwarmControl(SwarmControl.SOCKET)) {
       for (Task task : forgotten) {
         if (control.removeTask(task.id())) {
-          LOG.info(
-              getMarker("ForgottenTasks.removed"),
-              "removed the pending task {} of service {}, so that swarm looks for a server again",
+          LOG.info("removed the pending task {} of service {}, so that swarm looks for a server again",
               task.id(),
               service.name());
         }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
@@ -153,8 +152,7 @@ final class OutdatedHolders {
 
   private void beginStop(LocalDocker.RunningTask running, Task task, String reason) {
     if (stopping.add(running.containerId())) {
-      LOG.info(
-          getMarker("OutdatedHolders.stopping"), "stopping task {}, because {}", task.id(), reason);
+      LOG.info("stopping task {}, because {}", task.id(), reason);
       Thread.ofVirtual().name("outdated-holder").start(() -> stop(running.containerId(), task));
     }
   }
@@ -164,9 +162,7 @@ final class OutdatedHolders {
     try {
       docker.stop(containerId, grace);
     } catch (TrivetException e) {
-      LOG.warn(
-          getMarker("OutdatedHolders.stop-failed"),
-          "failed to stop task {}: {}",
+      LOG.warn("failed to stop task {}: {}",
           task.id(),
           e.getMessage());
     } finally {

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-import static org.slf4j.MarkerFactory.getMarker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.docker.model.Task;
@@ -184,9 +183,7 @@ final class Replica {
   /** Makes the task fail, unless it has its volumes already. */
   synchronized void cancel(String reason) {
     if (state == State.WAITING) {
-      LOG.info(
-          getMarker("Replica.cancelled"),
-          "task {} stops waiting for {}, because {}",
+      LOG.info("task {} stops waiting for {}, because {}",
           task.id(),
           volumes,
           reason);
@@ -280,8 +277,7 @@ final class Replica {
       TakeoverRule.Decision decision = rule.decide(view, records, System.nanoTime());
       if (decision == TakeoverRule.Decision.WAIT && !isReady) {
         isReady = true;
-        LOG.info(
-            getMarker("Replica.waiting"), "task {} waits as a spare for {}", task.id(), volumes);
+        LOG.info("task {} waits as a spare for {}", task.id(), volumes);
       }
       return decision;
     } catch (TrivetException e) {
@@ -331,7 +327,7 @@ final class Replica {
       var _ = claim(call);
     }
     state = State.STARTING;
-    LOG.info(getMarker("Replica.admitted"), "task {} has {} and starts", task.id(), volumes);
+    LOG.info("task {} has {} and starts", task.id(), volumes);
     calls.values().forEach(DeferredLinks.Link::open);
     return true;
   }
