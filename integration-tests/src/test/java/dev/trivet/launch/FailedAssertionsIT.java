@@ -31,7 +31,7 @@ final class FailedAssertionsIT {
     assertThatThrownBy(FailedAssertions::requireNone)
         .hasMessageContaining("an assertion failed")
         .hasMessageContaining("Violator.takeInReverse");
-    assertThat(output).content().contains("RETURNS is taken under JOURNAL");
+    assertThat(output).content().contains("RETURNS is taken under CHANGE_QUEUE");
   }
 
   @Test
@@ -39,7 +39,7 @@ final class FailedAssertionsIT {
     Thread.ofPlatform().start(Violator::main).join();
 
     assertThatThrownBy(FailedAssertions::requireNone)
-        .hasMessageContaining("RETURNS is taken under JOURNAL");
+        .hasMessageContaining("RETURNS is taken under CHANGE_QUEUE");
   }
 
   static final class Violator {
@@ -51,7 +51,7 @@ final class FailedAssertionsIT {
 
     @SuppressWarnings("LockNotBeforeTry") // The thread ends.
     private static void takeInReverse() {
-      LockOrder.newLock(LockRank.JOURNAL).lock();
+      LockOrder.newLock(LockRank.CHANGE_QUEUE).lock();
       LockOrder.newLock(LockRank.RETURNS).lock();
     }
   }

@@ -12,7 +12,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.Journal;
+import dev.trivet.files.journal.ChangeQueue;
 import dev.trivet.local.TestClients;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.api.VolumesGrpc;
@@ -205,8 +205,8 @@ final class FsyncBesideWritesTest {
       logSeeds[commits % LOG_PAGES] = commits;
       mount.write(log, (long) (commits % LOG_PAGES) * PAGE, page(commits));
       Futures.join(log.flush());
-      Journal journal = mount.state.journal();
-      return log.sequence() <= journal.committedSequence() || journal.awaitDurable(log.sequence());
+      ChangeQueue queue = mount.state.queue();
+      return log.sequence() <= queue.committedSequence() || queue.awaitDurable(log.sequence());
     }
 
     /** Writes back random pages of the table, in ascending order. */
@@ -224,7 +224,7 @@ final class FsyncBesideWritesTest {
           .pollInSameThread()
           .until(() -> {
             overwrite(FEW_PAGES);
-            return commit() && mount.state.journal().committedSequence() < table.sequence();
+            return commit() && mount.state.queue().committedSequence() < table.sequence();
           });
     }
 

@@ -68,7 +68,7 @@ final class JournalIT extends InProcessMounts {
       put("f" + i, bytes(8000 + i));
     }
 
-    await().atMost(EVENTUALLY).until(() -> mount.state.journal().committedSequence() > count);
+    await().atMost(EVENTUALLY).until(() -> mount.state.queue().committedSequence() > count);
     assertThat(calls("WriteExtent")).isOne();
     mount.state.changes().drain();
     crashAndMountAgain();
@@ -119,7 +119,7 @@ final class JournalIT extends InProcessMounts {
       }
       await().atMost(EVENTUALLY).until(() -> calls("WriteExtent") > 0);
 
-      var _ = mount.state.journal().whenCommitted(mount.state.journal().lastSequence());
+      var _ = mount.state.queue().whenCommitted(mount.state.queue().lastSequence());
       upload.complete(null);
       mount.state.changes().drain();
     }

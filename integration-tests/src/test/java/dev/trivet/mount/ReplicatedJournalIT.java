@@ -281,7 +281,7 @@ final class ReplicatedJournalIT {
             JournalAppend.newBuilder()
                 .setVolumeId(volumeId)
                 .setEpoch(1)
-                .setFirst(mount.state.journal().lastSequence() + 1)
+                .setFirst(mount.state.queue().lastSequence() + 1)
                 .addEntries(removal.build().toByteString());
 
         for (TestMount named : List.of(mount, own)) {

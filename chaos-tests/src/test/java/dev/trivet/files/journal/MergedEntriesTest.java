@@ -31,7 +31,7 @@ final class MergedEntriesTest {
   void mergingChangesNeitherContentNorAttributes() throws IOException {
     for (long seed : Seeds.take(SEEDS)) {
       SplittableRandom random = new SplittableRandom(seed);
-      List<JournalEntry> entries =
+      List<QueuedChange> entries =
           IntStream.rangeClosed(1, random.nextInt(1, 24))
               .mapToObj(time -> randomEntry(random, time))
               .toList();
@@ -39,7 +39,7 @@ final class MergedEntriesTest {
 
       LogState merged = start.accept(ModelCommands.mutate(new MergedEntries(entries).operations()));
       List<Operation> unmerged = new ArrayList<>();
-      for (JournalEntry entry : entries) {
+      for (QueuedChange entry : entries) {
         unmerged.addAll(JournalOperations.parseFrom(entry.encode()).getOperationsList());
       }
       LogState replayed = start.accept(ModelCommands.mutate(unmerged));
@@ -63,7 +63,7 @@ final class MergedEntriesTest {
     MergedEntries merged =
         new MergedEntries(
             Stream.generate(() ->
-                    new JournalEntry(
+                    new QueuedChange(
                         List.of(write), page, (_, result) -> reported.add(result), null))
                 .limit(3)
                 .toList());
@@ -77,7 +77,7 @@ final class MergedEntriesTest {
     assertThat(reported).containsExactly(stored, stored, stored);
   }
 
-  private static JournalEntry randomEntry(SplittableRandom random, int time) {
+  private static QueuedChange randomEntry(SplittableRandom random, int time) {
     long inode = FILE + random.nextInt(2);
     Operation.Builder operation = Operation.newBuilder().setTimeNanos(time);
     switch (random.nextInt(16)) {
@@ -107,10 +107,10 @@ final class MergedEntriesTest {
           operation.getWriteBuilder().setInode(inode).setMinimumSizeBytes(random.nextInt(200));
       default -> operation.getWriteBuilder().setInode(inode);
     }
-    return new JournalEntry(
+    return new QueuedChange(
         List.of(operation.build()),
         operation.hasWrite() ? randomPayload(random) : null,
-        JournalEntry.Listener.NONE,
+        QueuedChange.Listener.NONE,
         null);
   }
 

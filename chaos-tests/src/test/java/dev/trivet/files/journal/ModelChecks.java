@@ -31,7 +31,7 @@ final class ModelChecks {
 
   void checkTail(JournalPosition position, JournalTail tail) {
     for (int i = 0; i < tail.getEntriesCount(); i++) {
-      List<JournalEntry> entries = requireNonNull(writers.get(position.getEpoch())).entries;
+      List<QueuedChange> entries = requireNonNull(writers.get(position.getEpoch())).entries;
       int index = (int) position.getApplied() + i;
       Invariant.NUMBER_IDENTIFIES_CHANGE.require(
           index < entries.size() && entries.get(index).encode().equals(tail.getEntries(i)),

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ModelMount {
   final String name;
   final ModelTarget target;
-  final List<JournalEntry> entries = new ArrayList<>();
+  final List<QueuedChange> entries = new ArrayList<>();
 
   /** The letters of its entries. */
   final StringBuilder written = new StringBuilder();
@@ -92,18 +92,18 @@ final class ModelMount {
       upload = null;
     }
     Write.Builder write = Write.newBuilder().setInode(ModelCommands.FILE).setAppend(true);
-    JournalEntry entry =
-        new JournalEntry(
+    QueuedChange entry =
+        new QueuedChange(
             List.of(Operation.newBuilder().setWrite(write).build()),
             payload,
-            JournalEntry.Listener.NONE,
+            QueuedChange.Listener.NONE,
             null);
     entries.add(entry);
     entry.sequence = entries.size();
     written.append(letter);
   }
 
-  private List<JournalEntry> unsent(long holder) {
+  private List<QueuedChange> unsent(long holder) {
     int after = (int) quorum.position(holder, journal.getApplied());
     return Appends.replicable(journal, entries.subList(after, entries.size()));
   }
@@ -208,7 +208,7 @@ final class ModelMount {
         journal.getApplied(),
         journal.getExtentTerms().getLastLayoutEpoch(),
         upload == null ? "inline" : ExtentId.of(upload.getExtent().getId()));
-    for (JournalEntry entry : entries) {
+    for (QueuedChange entry : entries) {
       Collections.addAll(state, entry.encode().hashCode(), entry.inlineBytes());
     }
     quorum.holders().forEach(holder -> state.add(quorum.position(holder, 0)));

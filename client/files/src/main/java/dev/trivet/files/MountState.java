@@ -11,7 +11,7 @@ import dev.trivet.files.content.WriteMemory;
 import dev.trivet.files.holders.FramedHolders;
 import dev.trivet.files.holders.HolderNetwork;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.Journal;
+import dev.trivet.files.journal.ChangeQueue;
 import dev.trivet.files.journal.SyncCounts;
 import dev.trivet.files.names.ExtendedAttributes;
 import dev.trivet.files.names.InodeAttributes;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MountState(
     MetadataCache cache,
-    Journal journal,
+    ChangeQueue queue,
     Changes changes,
     OpenFiles files,
     VolumeSpace space,
@@ -56,7 +56,7 @@ public record MountState(
     }
   }
 
-  /** Reads the volume's options and free space, and starts the journal. Blocks. */
+  /** Reads the volume's options and free space, and starts the queue. Blocks. */
   public static MountState open(VolumeSession session, Settings settings) {
     SessionCluster cluster = new SessionCluster(session);
     return open(
@@ -79,30 +79,30 @@ public record MountState(
       SyncCounts syncs,
       Settings settings) {
     StoredFiles store = new StoredFiles(cluster, exclusive == null);
-    Journal journal = Journal.startReplicated(store, settings.linger(), holders);
+    ChangeQueue queue = ChangeQueue.startReplicated(store, settings.linger(), holders);
     MetadataCache cache =
         exclusive != null
-            ? new MetadataCache(exclusive, journal::committedSequence, settings.cacheBytes())
+            ? new MetadataCache(exclusive, queue::committedSequence, settings.cacheBytes())
             : new MetadataCache(
                 store.follower()::read,
-                journal::committedSequence,
-                sequence -> Futures.join(journal.whenCommitted(sequence)),
+                queue::committedSequence,
+                sequence -> Futures.join(queue.whenCommitted(sequence)),
                 // This makes the kernel look the name up again.
                 inode -> new ErrnoException(Errno.ESTALE),
                 settings.cacheBytes());
-    Changes changes = new Changes(cache, journal, settings.clock(), store, syncs);
+    Changes changes = new Changes(cache, queue, settings.clock(), store, syncs);
     OpenFiles files = new OpenFiles(cache, changes, settings.budget());
     VolumeSpace space = new VolumeSpace(changes, files);
     try {
       space.usage();
     } catch (RuntimeException e) {
-      journal.close();
+      queue.close();
       throw e;
     }
     ExtendedAttributes xattrs = new ExtendedAttributes(cache, changes, files, space);
     return new MountState(
         cache,
-        journal,
+        queue,
         changes,
         files,
         space,
@@ -115,7 +115,7 @@ public record MountState(
   /** Discards everything that is not committed. */
   @Override
   public void close() {
-    journal.close();
+    queue.close();
     files.abandonAll();
     cache.close();
   }

@@ -42,7 +42,7 @@ public final class Inode extends Cached {
 
   long xattrsValidUntil = NEVER;
 
-  /** The journal entry of the last proposal that uses the inode. */
+  /** The queue entry of the last proposal that uses the inode. */
   long proposedSequence;
 
   /** A buffered change of a file that the mount does not own, and when it was made. */
@@ -67,14 +67,14 @@ public final class Inode extends Cached {
   }
 
   /**
-   * The attributes as of the end of the journal. While writes are uncommitted, {@code stored_bytes}
+   * The attributes as of the end of the queue. While writes are uncommitted, {@code stored_bytes}
    * is a lower bound, and the times include writes that are still buffered.
    */
   public Attributes attributes() {
     return attributes;
   }
 
-  /** The attributes that programs see: with the size of writes that are not in the journal yet. */
+  /** The attributes that programs see: with the size of writes that are not in the queue yet. */
   public Attributes visibleAttributes() {
     if (uncommittedBytes == 0 && bufferedChange == null) {
       return attributes;
@@ -104,7 +104,7 @@ public final class Inode extends Cached {
                 .build();
   }
 
-  /** The caller must also record the change in the journal, or keep the inode pinned. */
+  /** The caller must also record the change in the queue, or keep the inode pinned. */
   public void update(Consumer<Attributes.Builder> change) {
     Attributes.Builder changed = attributes.toBuilder();
     change.accept(changed);
@@ -114,7 +114,7 @@ public final class Inode extends Cached {
   /**
    * Describes the file data that only this mount has.
    *
-   * @param end the highest offset written by data that is not in the journal yet
+   * @param end the highest offset written by data that is not in the queue yet
    * @param bytes all written bytes that are not committed
    */
   public void setBuffered(long end, long bytes) {
@@ -148,7 +148,7 @@ public final class Inode extends Cached {
     return attributes.getLinks() == 0;
   }
 
-  /** The journal sequence number of the last change; 0 if it was not changed while cached. */
+  /** The queue sequence number of the last change; 0 if it was not changed while cached. */
   public long sequence() {
     return sequence;
   }

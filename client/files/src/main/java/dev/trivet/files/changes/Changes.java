@@ -9,8 +9,8 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.files.cache.Inode;
 import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.Journal;
-import dev.trivet.files.journal.JournalEntry;
+import dev.trivet.files.journal.ChangeQueue;
+import dev.trivet.files.journal.QueuedChange;
 import dev.trivet.files.journal.Payload;
 import dev.trivet.files.journal.SyncCounts;
 import dev.trivet.posix.DelegationRules;
@@ -34,8 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the cache and the journal. An accepted change is checked against the cache, applied to it
- * and appended to the journal in one step under the cache's lock, so both have the same order. The
+ * Joins the cache and the queue. An accepted change is checked against the cache, applied to it
+ * and appended to the queue in one step under the cache's lock, so both have the same order. The
  * volume's durability decides only whether the caller then waits for the commit.
  *
  * <p>A proposal is appended under the same lock, and reaches the cache through the feed. It may use
@@ -46,7 +46,7 @@ public final class Changes {
   private static final Duration QUOTA_RETRY = Duration.ofMillis(200);
 
   private final MetadataCache cache;
-  private final Journal journal;
+  private final ChangeQueue queue;
   private final Clock clock;
   private final StoredFiles store;
   private final Ownership ownership;
@@ -62,9 +62,9 @@ public final class Changes {
   private final AtomicLong lastSynced = new AtomicLong();
 
   public Changes(
-      MetadataCache cache, Journal journal, Clock clock, StoredFiles store, SyncCounts syncs) {
+      MetadataCache cache, ChangeQueue queue, Clock clock, StoredFiles store, SyncCounts syncs) {
     this.cache = cache;
-    this.journal = journal;
+    this.queue = queue;
     this.clock = clock;
     this.store = store;
     this.ownership = store.ownership();
@@ -128,13 +128,13 @@ public final class Changes {
   public Decision decide(Supplier<Decision> body) {
     Long firstRejectedNanos = null;
     while (true) {
-      journal.awaitRoom();
+      queue.awaitRoom();
       Decision decision = cache.run(body);
       if (!decision.isProposed()) {
-        await(whenDue(journal.lastSequence()));
+        await(whenDue(queue.lastSequence()));
         return decision;
       }
-      journal.sendUrgent();
+      queue.sendUrgent();
       try {
         decision.result();
       } catch (TrivetException rejection) {
@@ -150,7 +150,7 @@ public final class Changes {
   }
 
   /**
-   * Throws a rejection that is final. A recall is awaited here and never in the journal, where it
+   * Throws a rejection that is final. A recall is awaited here and never in the queue, where it
    * would hold up this mount's own returns.
    */
   private void awaitRetry(TrivetException rejection, long firstRejectedNanos) {
@@ -219,24 +219,24 @@ public final class Changes {
     return ownership.owns(inode.number()) && cache.isSettled(inode);
   }
 
-  /** Completes when a call other than fsync may return, given its last journal entry. */
+  /** Completes when a call other than fsync may return, given its last queue entry. */
   public CompletableFuture<Void> whenDue(long sequence) {
-    return journal.whenCommitted(isWriteBehind ? 0 : sequence);
+    return queue.whenCommitted(isWriteBehind ? 0 : sequence);
   }
 
   /** Appends an accepted operation, under the cache's lock; returns its sequence number. */
   public long record(Operation.Builder operation, long timeNanos, Inode... changed) {
     List<Operation> operations = List.of(accepted(operation, timeNanos));
-    return record(operations, null, JournalEntry.Listener.NONE, changed);
+    return record(operations, null, QueuedChange.Listener.NONE, changed);
   }
 
   /** As the other, for operations from {@link #accepted}. */
   public long record(
       List<Operation> operations,
       @Nullable Payload payload,
-      JournalEntry.Listener listener,
+      QueuedChange.Listener listener,
       Inode... changed) {
-    long sequence = journal.append(operations, payload, listener);
+    long sequence = queue.append(operations, payload, listener);
     if (!operations.getFirst().hasReturnInodes()) {
       lastAccepted = sequence;
     }
@@ -259,7 +259,7 @@ public final class Changes {
 
   /** As the other, for one operation of a mount that is not alone. */
   public Decision propose(Operation.Builder operation, Inode... used) {
-    return propose(List.of(proposed(operation)), null, JournalEntry.Listener.NONE, used);
+    return propose(List.of(proposed(operation)), null, QueuedChange.Listener.NONE, used);
   }
 
   /**
@@ -272,11 +272,11 @@ public final class Changes {
   public Decision propose(
       List<Operation> operations,
       @Nullable Payload payload,
-      JournalEntry.Listener listener,
+      QueuedChange.Listener listener,
       Inode... used) {
     checkState(Thread.holdsLock(cache), "a proposal is appended without the cache's lock");
     CompletableFuture<OperationResult> outcome =
-        journal.propose(
+        queue.propose(
             operations,
             payload,
             (sequence, result) -> {
@@ -285,7 +285,7 @@ public final class Changes {
                 listener.committed(sequence, result);
               }
             });
-    long sequence = journal.lastSequence();
+    long sequence = queue.lastSequence();
     if (!ownership.ownsAll()) {
       for (Inode inode : used) {
         cache.proposed(inode, sequence);
@@ -314,7 +314,7 @@ public final class Changes {
   }
 
   /**
-   * Gives up delegations. All their accepted writes must be in the journal, and their locks on the
+   * Gives up delegations. All their accepted writes must be in the queue, and their locks on the
    * cluster.
    */
   public void returnInodes(Collection<Range<Long>> inodes) {
@@ -331,9 +331,9 @@ public final class Changes {
     }
   }
 
-  /** Waits until the journal is committed up to an entry. */
+  /** Waits until the queue is committed up to an entry. */
   public void awaitCommit(long sequence) {
-    await(journal.whenCommitted(sequence));
+    await(queue.whenCommitted(sequence));
   }
 
   private void await(CompletableFuture<Void> commit) {
@@ -344,38 +344,38 @@ public final class Changes {
   /** Sends the command that a future waits for from this thread, if it can. Needs no lock. */
   public void sendFor(CompletableFuture<?> commit) {
     if (!commit.isDone()) {
-      journal.sendUrgent();
+      queue.sendUrgent();
     }
   }
 
-  /** As {@link Journal#awaitDurable}. */
+  /** As {@link ChangeQueue#awaitDurable}. */
   public void awaitDurable(long sequence) {
-    if (sequence > journal.committedSequence()) {
-      syncs.add(journal.awaitDurable(sequence));
+    if (sequence > queue.committedSequence()) {
+      syncs.add(queue.awaitDurable(sequence));
       lastSynced.accumulateAndGet(sequence, Math::max);
     }
   }
 
-  /** Waits until all that is in the journal now is durable. */
+  /** Waits until all that is in the queue now is durable. */
   public void syncJournal() {
-    awaitDurable(journal.lastSequence());
+    awaitDurable(queue.lastSequence());
   }
 
   /** As {@link #drain}, but does not force a checkpoint, which follows within a second anyway. */
   public void drainUnlessReplicating() {
-    if (!journal.isReplicating()) {
+    if (!queue.isReplicating()) {
       drain();
     }
   }
 
-  /** Waits until all that is in the journal now is committed. */
+  /** Waits until all that is in the queue now is committed. */
   public void drain() {
-    awaitCommit(journal.lastSequence());
+    awaitCommit(queue.lastSequence());
   }
 
   /**
    * Waits for a change that carried this many bytes of extended attributes, if they are many: the
-   * limits of the journal's memory and of the room in the quota count entries, not their sizes.
+   * limits of the queue's memory and of the room in the quota count entries, not their sizes.
    */
   public void drainIfLarge(int xattrBytes) {
     if (xattrBytes > MAX_UNWAITED_XATTR_BYTES) {
@@ -385,22 +385,22 @@ public final class Changes {
 
   /** Backpressure for callers that do not use {@link #decide}. */
   public void awaitRoom() {
-    journal.awaitRoom();
+    queue.awaitRoom();
   }
 
   /** Whether all accepted changes are committed. Losing a grant or a return harms no program. */
   public boolean isCommitted() {
-    return lastAccepted <= journal.committedSequence();
+    return lastAccepted <= queue.committedSequence();
   }
 
   /** Whether the accepted changes up to an entry would survive the end of the session. */
   public boolean isDurable(long sequence) {
     return Math.min(sequence, lastAccepted)
-        <= Math.max(lastSynced.get(), journal.committedSequence());
+        <= Math.max(lastSynced.get(), queue.committedSequence());
   }
 
   public long uncommittedEntries() {
-    long committed = journal.committedSequence();
-    return journal.lastSequence() - committed;
+    long committed = queue.committedSequence();
+    return queue.lastSequence() - committed;
   }
 }

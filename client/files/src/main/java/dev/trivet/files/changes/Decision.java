@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The outcome of a change, which is known at once if the mount has accepted it.
  *
- * @param sequence the journal entry of a proposal; 0 for an accepted change
+ * @param sequence the queue entry of a proposal; 0 for an accepted change
  * @param outcome the result of the first operation, or the cluster's rejection
  * @param used the keys of a proposal's names and inodes, for {@link Changes#awaitSeen}
  */

@@ -10,11 +10,11 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Reserves inode numbers for the files that this mount creates by itself. They must reach the
- * journal in ascending order, so they are taken under the cache's lock. A new range is reserved
+ * queue in ascending order, so they are taken under the cache's lock. A new range is reserved
  * only when the last one is used up, because it replaces that one.
  */
 public final class InodeNumbers {
-  /** A reservation waits for the journal to drain; the rest of the last one is never used. */
+  /** A reservation waits for the queue to drain; the rest of the last one is never used. */
   private static final int RESERVED_AT_ONCE = 8192;
 
   /** After a reservation was declined, the cluster chooses this many numbers. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The inodes whose changes this mount may accept: all of them, or those that are delegated to it.
  *
- * <p>Invariant: the cluster counts them as this mount's at the end of the journal. So an inode is
+ * <p>Invariant: the cluster counts them as this mount's at the end of the queue. So an inode is
  * added when its grant is committed, and removed when its return is appended, both under the
  * cache's lock. Thread-safe; its monitor is taken after that lock.
  */
@@ -127,7 +127,7 @@ public final class Ownership {
 
   /**
    * One such pause exists at a time. A change that is running holds the cache's lock until it is
-   * buffered or in the journal.
+   * buffered or in the queue.
    */
   public synchronized Pause pause(LongPredicate inodes) {
     checkState(pause == null, "two threads give up ownership");

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the journal's commands. On a shared volume, the feed is applied up to a command before
+ * Commits the queue's commands. On a shared volume, the feed is applied up to a command before
  * its entries learn their results.
  */
 public final class StoredFiles implements CheckpointTarget {
@@ -33,7 +33,7 @@ public final class StoredFiles implements CheckpointTarget {
   private final Ownership ownership;
   private final ReportedSpace reported = new ReportedSpace();
 
-  /** Of the last command. Confined to the journal's thread. */
+  /** Of the last command. Confined to the queue's thread. */
   private OwnChange lastChange = OwnChange.getDefaultInstance();
 
   private volatile long lastPosition;
@@ -109,7 +109,7 @@ public final class StoredFiles implements CheckpointTarget {
       try {
         follower.applyOwn(lastChange.getChange(), response.getLogIndex());
       } catch (TrivetException e) {
-        // The journal must not take this for a rejection.
+        // The queue must not take this for a rejection.
         cluster.fence(e);
         throw ErrorCode.SESSION_EXPIRED.exception("the mount is fenced", e);
       }

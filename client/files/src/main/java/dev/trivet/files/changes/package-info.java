@@ -1,5 +1,5 @@
 /**
- * How a call becomes an entry of the mount's one journal.
+ * How a call becomes an entry of the mount's one queue.
  *
  * <p>Start at {@link dev.trivet.files.changes.Changes}. If the mount owns every inode that a call
  * uses, it <em>accepts</em> the change: it applies it to the cache and returns. Otherwise it

@@ -8,7 +8,7 @@ import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.StoredFiles;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.JournalEntry;
+import dev.trivet.files.journal.QueuedChange;
 import dev.trivet.files.journal.Payload;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.threads.Threads;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A regular file that is open or has uncommitted data. A flush, or enough data, seals a layer,
- * which joins the journal as one entry: a small one at once, a large one when its upload has
+ * which joins the queue as one entry: a small one at once, a large one when its upload has
  * finished. So no commit waits for an upload.
  *
  * <p>The layers of a file that the mount does not own are proposed instead. Its appends are
@@ -94,7 +94,7 @@ public final class OpenFile extends BufferedFile {
   }
 
   /** See {@link Inode#attributes}. */
-  public Attributes journaledAttributes() {
+  public Attributes queuedAttributes() {
     synchronized (cache) {
       return inode.attributes();
     }
@@ -229,15 +229,15 @@ public final class OpenFile extends BufferedFile {
     if (isAppending && !isJournaled()) {
       return new FilePart(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
     }
-    if (buffer.journaled.isEmpty()) {
+    if (buffer.queued.isEmpty()) {
       buffer.setStoredSize(storedSize);
     }
     long size = inode.visibleAttributes().getSizeBytes();
-    boolean isCertain = !buffer.journaled.isEmpty() || changes.ownership().owns(number());
+    boolean isCertain = !buffer.queued.isEmpty() || changes.ownership().owns(number());
     return new FilePart(
         buffer.view(offset, Math.clamp(size - offset, 0, length)),
         size,
-        isCertain ? size : buffer.unjournaledEnd(),
+        isCertain ? size : buffer.unqueuedEnd(),
         false);
   }
 
@@ -248,14 +248,14 @@ public final class OpenFile extends BufferedFile {
     changes.awaitDurable(sequence());
   }
 
-  /** The journal entry of the last change. */
+  /** The queue entry of the last change. */
   public long sequence() {
     synchronized (cache) {
       return inode.sequence();
     }
   }
 
-  /** The journal entry of the last proposal that was committed. */
+  /** The queue entry of the last proposal that was committed. */
   public long proposedSequence() {
     return proposals.sequence();
   }
@@ -365,7 +365,7 @@ public final class OpenFile extends BufferedFile {
   @Override
   protected void join(Layer layer) {
     Attributes before = inode.attributes();
-    if (buffer.journaled.size() == 1) {
+    if (buffer.queued.size() == 1) {
       buffer.setStoredSize(before.getSizeBytes());
     }
     long time = before.getChangeTimeNanos();
@@ -388,11 +388,11 @@ public final class OpenFile extends BufferedFile {
 
   /**
    * Records an operation that sets the size. Must be called under the lock, when everything written
-   * is in the journal.
+   * is in the queue.
    */
   public void truncate(Operation operation, long size) {
     Attributes before = inode.attributes();
-    if (buffer.journaled.isEmpty()) {
+    if (buffer.queued.isEmpty()) {
       buffer.setStoredSize(before.getSizeBytes());
     }
     isAppending = false;
@@ -409,7 +409,7 @@ public final class OpenFile extends BufferedFile {
 
   private void entryCommitted(long sequence, OperationResult result) {
     synchronized (cache) {
-      Layer oldest = buffer.journaled.peekFirst();
+      Layer oldest = buffer.queued.peekFirst();
       if (oldest != null && oldest.sequence == sequence) {
         buffer.removeCommitted();
         adoptSizes(result.getAttributes());
@@ -421,7 +421,7 @@ public final class OpenFile extends BufferedFile {
   /** Only the cluster knows which writes filled holes. */
   private void adoptSizes(Attributes stored) {
     buffer.setStoredSize(stored.getSizeBytes());
-    if (buffer.journaled.isEmpty()) {
+    if (buffer.queued.isEmpty()) {
       inode.update(each -> each.setStoredBytes(stored.getStoredBytes()));
     }
   }
@@ -440,7 +440,7 @@ public final class OpenFile extends BufferedFile {
       return changes.propose(
           List.of(changes.proposed(operation)),
           payload,
-          hasNoFeed ? this::adopt : JournalEntry.Listener.NONE,
+          hasNoFeed ? this::adopt : QueuedChange.Listener.NONE,
           inode,
           source.inode);
     });
@@ -483,7 +483,7 @@ public final class OpenFile extends BufferedFile {
       if (isAppending) {
         inode.setAppended(buffer.writtenBytes());
       } else {
-        inode.setBuffered(buffer.unjournaledEnd(), buffer.writtenBytes());
+        inode.setBuffered(buffer.unqueuedEnd(), buffer.writtenBytes());
       }
     }
     owner.resized(this, heldBytes, writtenBytes);

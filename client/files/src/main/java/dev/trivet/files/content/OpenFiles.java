@@ -59,7 +59,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   private final Ownership ownership;
   private final WriteMemory budget;
 
-  /** The files that may have been closed with data that is not in the journal yet. */
+  /** The files that may have been closed with data that is not in the queue yet. */
   private final Set<OpenFile> closed = new LinkedHashSet<>();
 
   /** Inodes of which the kernel's page cache may have bytes that the cluster never got. */
@@ -248,7 +248,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   }
 
   /**
-   * What close does for a writable descriptor: the data joins the journal, so it is ordered before
+   * What close does for a writable descriptor: the data joins the queue, so it is ordered before
    * every later change. With durability {@code close} it is also committed. If the mount does not
    * own the file, the other mounts have seen it afterwards.
    *
@@ -256,10 +256,10 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
    */
   public void flush(OpenFile file, Consumer<CompletableFuture<Void>> await) {
     if (!cache.run(() -> file.isClean() || isDiscardable(file))) {
-      CompletableFuture<Void> journaled = file.flush();
-      changes.sendFor(journaled);
-      await.accept(journaled);
-      if (!journaled.isDone()) {
+      CompletableFuture<Void> queued = file.flush();
+      changes.sendFor(queued);
+      await.accept(queued);
+      if (!queued.isDone()) {
         markClosed(file);
         return;
       }
@@ -327,7 +327,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   }
 
   /**
-   * As {@link Orphans#takeReleasable}. A release does not go through the journal, and must not
+   * As {@link Orphans#takeReleasable}. A release does not go through the queue, and must not
    * overtake it.
    */
   public List<Long> takeReleasable(long applied, boolean ignoresGrace) {
@@ -351,7 +351,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   }
 
   /**
-   * Waits until the data of all closed files is in the journal.
+   * Waits until the data of all closed files is in the queue.
    *
    * @param isNeeded the inodes whose failed upload fails this call
    */
@@ -364,8 +364,8 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
         }
       }
     }
-    pending.forEach((inode, journaled) ->
-        Futures.join(isNeeded.test(inode) ? journaled : journaled.exceptionally(_ -> null)));
+    pending.forEach((inode, queued) ->
+        Futures.join(isNeeded.test(inode) ? queued : queued.exceptionally(_ -> null)));
   }
 
   /**
@@ -423,14 +423,14 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
         changes::drainUnlessReplicating);
   }
 
-  private void writeBack(Predicate<OpenFile> condition, Runnable awaitJournal) {
+  private void writeBack(Predicate<OpenFile> condition, Runnable awaitQueue) {
     try {
       writeBack(
           condition,
           ownership.ownsAll() ? 1 : PARALLEL_PROPOSALS,
           file -> Futures.join(file.flush()));
     } finally {
-      awaitJournal.run();
+      awaitQueue.run();
     }
   }
 }

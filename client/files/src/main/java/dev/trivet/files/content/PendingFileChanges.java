@@ -27,7 +27,7 @@ final class PendingFileChanges {
   private long changedNanos;
 
   /**
-   * Of the last committed proposal: its journal entry, and a position of the feed at or after it.
+   * Of the last committed proposal: its queue entry, and a position of the feed at or after it.
    */
   private volatile long sequence;
 

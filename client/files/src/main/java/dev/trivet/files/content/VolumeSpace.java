@@ -103,7 +103,7 @@ public final class VolumeSpace {
   private int writeAtLimit(
       OpenFile file, long offset, ByteBuffer data, boolean mayBeShort, long room) {
     int length = data.remaining();
-    Attributes stored = file.journaledAttributes();
+    Attributes stored = file.queuedAttributes();
     long start = offset == OpenFile.APPEND ? stored.getSizeBytes() : offset;
     // Only the cluster knows where the holes of a sparse file are.
     boolean mayOverwrite =
@@ -147,7 +147,7 @@ public final class VolumeSpace {
 
   /** The most that writing a range can add to the volume's use. */
   private static long maxGrowth(OpenFile file, long offset, long length) {
-    Attributes known = file.journaledAttributes();
+    Attributes known = file.queuedAttributes();
     return offset != OpenFile.APPEND && Inode.isDense(known)
         ? length - Math.clamp(known.getSizeBytes() - offset, 0, length)
         : length;
@@ -289,7 +289,7 @@ public final class VolumeSpace {
     try {
       changes.drain();
     } catch (TrivetException e) {
-      LOG.debug("measuring the free space without draining the journal",
+      LOG.debug("measuring the free space without draining the queue",
           e);
     }
   }
@@ -316,7 +316,7 @@ public final class VolumeSpace {
     // In this order, bytes that move meanwhile are counted twice rather than not at all.
     long quotaMark = quota.mark();
     long diskMark = disks.mark();
-    // Any entry in the journal may create an inode.
+    // Any entry in the queue may create an inode.
     long unstored =
         files.uncommittedBytes() + changes.uncommittedEntries() * FileLimits.INODE_BYTES;
     VolumeResponse response = cluster.volume(waits);

@@ -11,7 +11,7 @@ import dev.trivet.proto.sharing.SharedMountsGrpc;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Sends this mount's updates, which do not go through its journal. Thread-safe. */
+/** Sends this mount's updates, which do not go through its queue. Thread-safe. */
 public final class MountUpdater {
   private final Cluster cluster;
 

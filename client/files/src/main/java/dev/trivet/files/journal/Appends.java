@@ -17,7 +17,7 @@ final class Appends {
   private Appends() {}
 
   /** The entries before the first one that can only be committed through Raft. */
-  static List<JournalEntry> replicable(JournalRecord journal, List<JournalEntry> entries) {
+  static List<QueuedChange> replicable(JournalRecord journal, List<QueuedChange> entries) {
     int count = 0;
     while (count < entries.size() && entries.get(count).isReplicable(journal)) {
       count++;
@@ -26,7 +26,7 @@ final class Appends {
   }
 
   /** An append of as many as fit of the replicable entries that directly follow {@code after}. */
-  static JournalAppend of(JournalRecord journal, long after, List<JournalEntry> entries) {
+  static JournalAppend of(JournalRecord journal, long after, List<QueuedChange> entries) {
     JournalAppend.Builder append =
         JournalAppend.newBuilder()
             .setVolumeId(journal.getVolumeId())
@@ -35,7 +35,7 @@ final class Appends {
             .setFirst(after + 1)
             .setFollowsCommit(journal.hasExtentTerms() && after <= journal.getApplied());
     long bytes = 0;
-    for (JournalEntry entry : entries) {
+    for (QueuedChange entry : entries) {
       if (bytes > 0
           && bytes + entry.inlineBytes() + (long) SLICE_BYTES * entry.rangeCount() > MAX_BYTES) {
         break;

@@ -20,9 +20,9 @@ final class Batches {
   private Batches() {}
 
   /** Removes as many entries as fit in a command if their payloads share an extent. */
-  static List<JournalEntry> removeFirst(Deque<JournalEntry> queue) {
+  static List<QueuedChange> removeFirst(Deque<QueuedChange> queue) {
     int count = countFitting(queue, MAX_SHARED_BYTES);
-    List<JournalEntry> batch = new ArrayList<>(count);
+    List<QueuedChange> batch = new ArrayList<>(count);
     while (batch.size() < count) {
       batch.add(queue.removeFirst());
     }
@@ -30,27 +30,27 @@ final class Batches {
   }
 
   /** The entries that {@link #removeFirst} would remove. */
-  static List<JournalEntry> first(Deque<JournalEntry> queue) {
+  static List<QueuedChange> first(Deque<QueuedChange> queue) {
     return queue.stream().limit(countFitting(queue, MAX_SHARED_BYTES)).toList();
   }
 
   /** The first entries that fit in a command as they are. */
-  static List<JournalEntry> firstCommand(List<JournalEntry> entries) {
+  static List<QueuedChange> firstCommand(List<QueuedChange> entries) {
     return entries.subList(0, countFitting(entries, MAX_INLINE_BYTES));
   }
 
   static boolean fitsCommand(MergedEntries merged) {
     return merged.inlineBytes()
-            + merged.entries().stream().mapToLong(JournalEntry::xattrBytes).sum()
+            + merged.entries().stream().mapToLong(QueuedChange::xattrBytes).sum()
         <= MAX_INLINE_BYTES;
   }
 
-  private static int countFitting(Iterable<JournalEntry> entries, long maxBytes) {
+  private static int countFitting(Iterable<QueuedChange> entries, long maxBytes) {
     int count = 0;
     int operations = 0;
     int ranges = 0;
     long bytes = 0;
-    for (JournalEntry entry : entries) {
+    for (QueuedChange entry : entries) {
       operations += entry.operations.size();
       ranges += entry.rangeCount();
       bytes += entry.inlineBytes() + entry.xattrBytes();

@@ -7,8 +7,8 @@ import dev.trivet.proto.journal.JournalCheckpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster, as a journal needs it that may be replicated. */
-public interface CheckpointTarget extends JournalTarget {
+/** The cluster, as a queue needs it that may be replicated. */
+public interface CheckpointTarget extends CommitTarget {
   /** Whether this mount may use a replicated journal. Does not block. */
   boolean supportsJournals();
 

@@ -42,7 +42,7 @@ final class Checkpoints {
   }
 
   /**
-   * As {@link JournalTarget#commit}, for the entries up to {@code last} that are not applied.
+   * As {@link CommitTarget#commit}, for the entries up to {@code last} that are not applied.
    *
    * @return null if nothing was committed, because the leader has replayed some of them
    */
@@ -96,11 +96,11 @@ final class Checkpoints {
    *
    * @return how many of the first entries that were
    */
-  int adoptReplayed(List<JournalEntry> entries) {
+  int adoptReplayed(List<QueuedChange> entries) {
     Map<Long, OperationResult> files = new HashMap<>();
     int count = 0;
     for (; count < entries.size() && entries.get(count).sequence <= journal.getApplied(); count++) {
-      JournalEntry entry = entries.get(count);
+      QueuedChange entry = entries.get(count);
       SetAttributes change = entry.operations.getFirst().getSetAttributes();
       long inode = change.hasSizeBytes() ? change.getInode() : entry.write().getInode();
       entry.committed(

@@ -15,15 +15,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of a journal that are in flight together. The thread that needs a commit sends its
- * command itself, even if earlier ones have no response yet. The journal's thread completes them in
+ * The commands of a queue that are in flight together. The thread that needs a commit sends its
+ * command itself, even if earlier ones have no response yet. The queue's thread completes them in
  * order.
  *
  * <p>Only simple commands go this way: they name no extent and are no checkpoint. For any other,
- * and after a rejection, the journal's thread closes the window and sends one command at a time.
+ * and after a rejection, the queue's thread closes the window and sends one command at a time.
  *
  * <p>Invariant: while the window is open, it has exactly the entries that were taken from the
- * journal and are not finished. Thread-safe.
+ * queue and are not finished. Thread-safe.
  */
 final class CommandWindow {
   /** Further entries wait, and then share a command. The cluster stores four outcomes. */
@@ -34,8 +34,8 @@ final class CommandWindow {
    */
   record Sent(MergedEntries command, @Nullable Supplier<List<OperationResult>> results) {}
 
-  private final Journal journal;
-  private final JournalTarget target;
+  private final ChangeQueue queue;
+  private final CommitTarget target;
   private final @Nullable Checkpoints checkpoints;
   private final ReentrantLock lock = LockOrder.newLock(LockRank.COMMANDS);
 
@@ -43,8 +43,8 @@ final class CommandWindow {
 
   @GuardedBy("lock") private boolean isOpen = true;
 
-  CommandWindow(Journal journal, JournalTarget target, @Nullable Checkpoints checkpoints) {
-    this.journal = journal;
+  CommandWindow(ChangeQueue queue, CommitTarget target, @Nullable Checkpoints checkpoints) {
+    this.queue = queue;
     this.target = target;
     this.checkpoints = checkpoints;
   }
@@ -56,10 +56,10 @@ final class CommandWindow {
       if (!isOpen || inFlight.size() == MAX_COMMANDS || !target.canBeginCommit()) {
         return;
       }
-      if (checkpoints != null && !checkpoints.isIdleFrom(journal.committedSequence() + 1)) {
+      if (checkpoints != null && !checkpoints.isIdleFrom(queue.committedSequence() + 1)) {
         return;
       }
-      List<JournalEntry> entries = journal.pollUrgent(this::isSimple);
+      List<QueuedChange> entries = queue.pollUrgent(this::isSimple);
       if (!entries.isEmpty()) {
         MergedEntries command = new MergedEntries(entries);
         List<Operation> operations = command.operations();
@@ -73,9 +73,9 @@ final class CommandWindow {
     }
   }
 
-  private boolean isSimple(List<JournalEntry> entries) {
+  private boolean isSimple(List<QueuedChange> entries) {
     long bytes = 0;
-    for (JournalEntry entry : entries) {
+    for (QueuedChange entry : entries) {
       if (entry.payload != null && entry.inlineBytes() == 0) {
         return false;
       }
@@ -106,11 +106,11 @@ final class CommandWindow {
   }
 
   /** The oldest command was rejected. Closes the window, and returns the later ones' entries. */
-  List<JournalEntry> closeAfterRejection() {
+  List<QueuedChange> closeAfterRejection() {
     lock.lock();
     try {
       isOpen = false;
-      List<JournalEntry> later =
+      List<QueuedChange> later =
           inFlight.stream().skip(1).flatMap(sent -> sent.command().entries().stream()).toList();
       inFlight.clear();
       return later;

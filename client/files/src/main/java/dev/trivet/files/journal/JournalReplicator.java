@@ -46,7 +46,7 @@ final class JournalReplicator {
   /** The entries from {@code after + 1} to {@code last}, encoded. */
   private record Append(long after, long last, ByteBuffer bytes) {}
 
-  private final LongFunction<List<JournalEntry>> entriesAfter;
+  private final LongFunction<List<QueuedChange>> entriesAfter;
   private final HolderNetwork network;
   private final HolderLinks links;
   private volatile JournalRecord journal = JournalRecord.getDefaultInstance();
@@ -71,7 +71,7 @@ final class JournalReplicator {
   /**
    * @param entriesAfter the uncommitted entries that follow one directly
    */
-  JournalReplicator(HolderNetwork network, LongFunction<List<JournalEntry>> entriesAfter) {
+  JournalReplicator(HolderNetwork network, LongFunction<List<QueuedChange>> entriesAfter) {
     this.network = network;
     this.links = new HolderLinks(network);
     this.entriesAfter = entriesAfter;
@@ -195,7 +195,7 @@ final class JournalReplicator {
 
   /** Null if an entry up to the needed one can only be committed through Raft. */
   private @Nullable Append encode(JournalRecord current, long after, long needed) {
-    List<JournalEntry> entries = Appends.replicable(current, entriesAfter.apply(after));
+    List<QueuedChange> entries = Appends.replicable(current, entriesAfter.apply(after));
     if (after + entries.size() < needed) {
       return null;
     }

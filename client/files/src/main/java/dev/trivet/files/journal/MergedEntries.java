@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class MergedEntries {
   /** An entry, with the data of the earlier writes that were merged into it. */
   private static final class Part {
-    final JournalEntry entry;
+    final QueuedChange entry;
     final TreeMap<Long, FileRange> ranges = new TreeMap<>();
     long minimumSize;
     @Nullable Payload payload;
@@ -28,13 +28,13 @@ final class MergedEntries {
     /** Of its first operation in the command. */
     int index;
 
-    Part(JournalEntry entry) {
+    Part(QueuedChange entry) {
       this.entry = entry;
       this.payload = entry.payload;
     }
 
     /** Adds those bytes of a write that no later one has replaced. */
-    void addOlder(JournalEntry write, Payload data) {
+    void addOlder(QueuedChange write, Payload data) {
       minimumSize = Math.max(minimumSize, write.write().getMinimumSizeBytes());
       for (FileRange range : data.ranges()) {
         long at = range.offset();
@@ -54,14 +54,14 @@ final class MergedEntries {
     }
   }
 
-  private final List<JournalEntry> entries;
+  private final List<QueuedChange> entries;
   private final Deque<Part> parts = new ArrayDeque<>();
   private final Part[] partOfEntry;
 
   /** Copies, because the entries' own payloads must stay inline. */
   private final List<Payload> small = new ArrayList<>();
 
-  MergedEntries(List<JournalEntry> entries) {
+  MergedEntries(List<QueuedChange> entries) {
     this.entries = entries;
     this.partOfEntry = new Part[entries.size()];
     Map<Long, Part> laterWrites = new HashMap<>();
@@ -80,7 +80,7 @@ final class MergedEntries {
   /**
    * @param laterWrites by inode, the writes to which an earlier one may be moved
    */
-  private Part addBefore(JournalEntry entry, Map<Long, Part> laterWrites) {
+  private Part addBefore(QueuedChange entry, Map<Long, Part> laterWrites) {
     boolean isMovable =
         entry.inlineBytes() > 0
             && entry.decision == null
@@ -111,7 +111,7 @@ final class MergedEntries {
     }
   }
 
-  List<JournalEntry> entries() {
+  List<QueuedChange> entries() {
     return entries;
   }
 

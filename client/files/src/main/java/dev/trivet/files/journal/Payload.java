@@ -49,7 +49,7 @@ public final class Payload {
   }
 
   /** Stores the bytes as an extent of their own. Blocks. */
-  public void upload(JournalTarget target) {
+  public void upload(CommitTarget target) {
     setExtent(target.upload(buffers()), 0);
   }
 
@@ -98,7 +98,7 @@ public final class Payload {
   }
 
   /** Recovers from an expired upload. May block. */
-  void replaceExtent(JournalTarget target) {
+  void replaceExtent(CommitTarget target) {
     if (fitsInline()) {
       location = null;
     } else {

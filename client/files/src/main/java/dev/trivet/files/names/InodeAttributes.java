@@ -7,7 +7,7 @@ import dev.trivet.files.changes.Decision;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.JournalEntry;
+import dev.trivet.files.journal.QueuedChange;
 import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
@@ -111,7 +111,7 @@ public final class InodeAttributes {
     OpenFile file = files.find(inode.number());
     return file != null && empties(change) && !file.isJournaled()
         ? file.proposeEmptying(operations)
-        : changes.propose(operations, null, JournalEntry.Listener.NONE, inode);
+        : changes.propose(operations, null, QueuedChange.Listener.NONE, inode);
   }
 
   private Decision trySet(SetAttributes requested) {

@@ -8,7 +8,7 @@ import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.InodeNumbers;
 import dev.trivet.files.content.OpenFiles;
-import dev.trivet.files.journal.JournalEntry;
+import dev.trivet.files.journal.QueuedChange;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.NameRules;
@@ -64,7 +64,7 @@ final class RenameChange {
         List.of(
             changes.proposed(Operation.newBuilder().setRename(rename)),
             changes.proposed(Operation.newBuilder().setMakeNode(whiteout)));
-    return changes.propose(both, null, JournalEntry.Listener.NONE, used);
+    return changes.propose(both, null, QueuedChange.Listener.NONE, used);
   }
 
   /**
@@ -79,7 +79,7 @@ final class RenameChange {
   /**
    * If both names refer to the same file, both stay.
    *
-   * @param whiteout created at the old name by the same journal entry; has its inode number
+   * @param whiteout created at the old name by the same queue entry; has its inode number
    */
   private Decision accept(@Nullable MakeNode whiteout) {
     if (moved == null) {
@@ -104,7 +104,7 @@ final class RenameChange {
             ? List.of(renaming)
             : List.of(
                 renaming, changes.accepted(Operation.newBuilder().setMakeNode(whiteout), now));
-    long sequence = changes.record(operations, null, JournalEntry.Listener.NONE, moved);
+    long sequence = changes.record(operations, null, QueuedChange.Listener.NONE, moved);
     names.setName(from, rename.getOldName(), isExchange ? target : null, now, sequence);
     names.setName(to, rename.getNewName(), moved, now, sequence);
     move(moved, from, to, now);

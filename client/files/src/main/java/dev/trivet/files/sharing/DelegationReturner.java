@@ -144,11 +144,11 @@ final class DelegationReturner {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
-      // The return is in the journal already, or the response with the grant is still under way.
+      // The return is in the queue already, or the response with the grant is still under way.
       var _ = unfinished.tryDrain();
     }
     unfinished.finishWriteBacks(
-        inode -> appendJournaled(ImmutableRangeSet.of(Ownership.rangeOf(inode))));
+        inode -> appendQueued(ImmutableRangeSet.of(Ownership.rangeOf(inode))));
     RangeSet<Long> due = due(recalled, now);
     if (!due.isEmpty()) {
       appendReturn(due);
@@ -224,14 +224,14 @@ final class DelegationReturner {
     }
   }
 
-  /** Returns all delegations, including those whose grant is in the journal. */
+  /** Returns all delegations, including those whose grant is in the queue. */
   void returnAll() {
     lock.lock();
     try {
       changes.drain();
       RangeSet<Long> inodes = ownership.delegated();
       if (!inodes.isEmpty()) {
-        whilePaused(inodes::contains, () -> appendJournaled(inodes));
+        whilePaused(inodes::contains, () -> appendQueued(inodes));
         changes.drain();
       }
     } finally {
@@ -240,28 +240,28 @@ final class DelegationReturner {
   }
 
   /**
-   * Appends the return of those inodes whose changes are in the journal without a wait. The others
+   * Appends the return of those inodes whose changes are in the queue without a wait. The others
    * become unfinished.
    */
   @GuardedBy("lock") private void appendReturn(RangeSet<Long> inodes) {
-    RangeSet<Long> journaled = TreeRangeSet.create(inodes);
+    RangeSet<Long> queued = TreeRangeSet.create(inodes);
     Ownership.Pause pause = ownership.pause(inodes::contains);
     try (pause) {
       Map<Long, CompletableFuture<Void>> flushes =
           parts.files().startFlush(inode -> inodes.contains(inode) && ownership.owns(inode));
       for (Map.Entry<Long, CompletableFuture<Void>> flush : flushes.entrySet()) {
         if (flush.getValue().state() != Future.State.SUCCESS) {
-          journaled.remove(Ownership.rangeOf(flush.getKey()));
+          queued.remove(Ownership.rangeOf(flush.getKey()));
           unfinished.writingBack(flush.getKey(), flush.getValue());
           var _ = flush.getValue().whenComplete((result, failure) -> wakeUps.release());
         }
       }
-      appendJournaled(journaled);
+      appendQueued(queued);
     }
   }
 
-  /** The inodes must be paused, with all their changes in the journal. */
-  private void appendJournaled(RangeSet<Long> inodes) {
+  /** The inodes must be paused, with all their changes in the queue. */
+  private void appendQueued(RangeSet<Long> inodes) {
     if (!inodes.isEmpty()) {
       publishLocks(inodes::contains);
       changes.returnInodes(inodes.asRanges());
@@ -270,7 +270,7 @@ final class DelegationReturner {
   }
 
   /**
-   * Runs an action when all accepted changes of some inodes are in the journal, and no more can
+   * Runs an action when all accepted changes of some inodes are in the queue, and no more can
    * follow.
    */
   private void whilePaused(LongPredicate inodes, Runnable action) {
@@ -311,9 +311,9 @@ final class DelegationReturner {
     parts
         .files()
         .startFlush(inode -> true)
-        .forEach((inode, journaled) -> {
+        .forEach((inode, queued) -> {
           try {
-            Futures.join(journaled);
+            Futures.join(queued);
           } catch (TrivetException e) {
             if (!mayKeep || kept.size() == DelegationRules.MAX_AT_ONCE) {
               throw e;
@@ -325,7 +325,7 @@ final class DelegationReturner {
   }
 
   /**
-   * Fails if a kept file has just joined the journal, with an entry that only a lone mount makes.
+   * Fails if a kept file has just joined the queue, with an entry that only a lone mount makes.
    */
   private boolean tryDisown(List<Long> kept) {
     synchronized (parts.cache()) {

@@ -263,7 +263,7 @@ public final class SharedVolume {
     returns.created(inode, directory);
   }
 
-  /** A writable descriptor is being closed, and its data is in the journal. May block. */
+  /** A writable descriptor is being closed, and its data is in the queue. May block. */
   public void flushed(long inode) {
     returns.returnIfAwaited(inode);
   }

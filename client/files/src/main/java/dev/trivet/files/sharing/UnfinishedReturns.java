@@ -40,7 +40,7 @@ final class UnfinishedReturns {
   /** The cluster stops renewing an owner that neither returns nor reports. */
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
 
-  private record WriteBack(Ownership.Pause pause, CompletableFuture<Void> journaled) {}
+  private record WriteBack(Ownership.Pause pause, CompletableFuture<Void> queued) {}
 
   private record Stall(StallCause cause, long nanos) {}
 
@@ -48,7 +48,7 @@ final class UnfinishedReturns {
   private final Grants grants;
   private final Map<Long, WriteBack> writeBacks = new HashMap<>();
 
-  /** Bounded by the files with buffered writes and the inodes in the journal. */
+  /** Bounded by the files with buffered writes and the inodes in the queue. */
   private final Map<Long, Stall> stalls = new HashMap<>();
 
   private boolean hasNewStall;
@@ -68,19 +68,19 @@ final class UnfinishedReturns {
   }
 
   /** The file must be paused now. */
-  void writingBack(long inode, CompletableFuture<Void> journaled) {
-    writeBacks.put(inode, new WriteBack(parts.ownership().pauseOne(inode), journaled));
+  void writingBack(long inode, CompletableFuture<Void> queued) {
+    writeBacks.put(inode, new WriteBack(parts.ownership().pauseOne(inode), queued));
   }
 
   /** Ends the write-backs that are done. A file that has succeeded is paused during the action. */
   void finishWriteBacks(Consumer<Long> appendReturn) {
     for (long inode : List.copyOf(writeBacks.keySet())) {
       WriteBack writeBack = writeBacks.get(inode);
-      if (writeBack != null && writeBack.journaled().isDone()) {
+      if (writeBack != null && writeBack.queued().isDone()) {
         writeBacks.remove(inode);
         Ownership.Pause pause = writeBack.pause();
         try (pause) {
-          Futures.join(writeBack.journaled());
+          Futures.join(writeBack.queued());
           appendReturn.accept(inode);
         } catch (TrivetException e) {
           failed(inode, e);
@@ -114,11 +114,11 @@ final class UnfinishedReturns {
     };
   }
 
-  /** Commits the returns that are in the journal, or else those of the awaited inodes beside it. */
+  /** Commits the returns that are in the queue, or else those of the awaited inodes beside it. */
   void commitReturns(List<Long> awaited) {
     TrivetException stall = tryDrain();
     if (stall != null) {
-      // A stall cancels all claims in the journal. If none follows, no inode is granted again.
+      // A stall cancels all claims in the queue. If none follows, no inode is granted again.
       setReturnFailing(true);
       stall = tryDrain();
     }
@@ -126,14 +126,14 @@ final class UnfinishedReturns {
     if (stall == null) {
       returned(appended);
     } else {
-      overtakeJournal(appended, stall);
+      overtakeQueue(appended, stall);
     }
   }
 
   /**
-   * Repeats the returns that wait in a stalled journal, for the inodes that no entry there uses.
+   * Repeats the returns that wait in a stalled queue, for the inodes that no entry there uses.
    */
-  private void overtakeJournal(List<Long> appended, TrivetException stall) {
+  private void overtakeQueue(List<Long> appended, TrivetException stall) {
     List<Long> stored = new ArrayList<>();
     for (long inode : appended) {
       if (parts.cache().isCommitted(inode)) {
@@ -150,7 +150,7 @@ final class UnfinishedReturns {
     }
   }
 
-  /** Returns why the journal is stalled; null once all that is in it now is committed. */
+  /** Returns why the queue is stalled; null once all that is in it now is committed. */
   @Nullable TrivetException tryDrain() {
     try {
       parts.changes().drain();

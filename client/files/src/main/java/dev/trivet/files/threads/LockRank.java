@@ -36,5 +36,5 @@ public enum LockRank {
   /** The cache's monitor, which also guards the open files. */
   CACHE,
 
-  JOURNAL
+  CHANGE_QUEUE
 }

@@ -47,7 +47,7 @@ public abstract class BufferedFile {
   /** The layer that the cluster is deciding. */
   private @Nullable Layer proposed;
 
-  /** Whether the last periodic check found data that is still not in the journal. */
+  /** Whether the last periodic check found data that is still not in the queue. */
   private boolean wasDirty;
 
   /** The number of open handles; changed under the lock, or while no request runs. */
@@ -181,7 +181,7 @@ public abstract class BufferedFile {
   /** As {@link #flush}, for the oldest layer; later ones continue. */
   protected CompletableFuture<Void> flushOldest() {
     synchronized (lock) {
-      if (!buffer.journaled.isEmpty()) {
+      if (!buffer.queued.isEmpty()) {
         return joined(null);
       }
       if (buffer.waiting.isEmpty() || isFailed) {
@@ -204,7 +204,7 @@ public abstract class BufferedFile {
         break;
       }
       Layer layer = buffer.waiting.removeFirst();
-      buffer.journaled.add(layer);
+      buffer.queued.add(layer);
       join(layer);
       layer.joined.complete(null);
     }
@@ -263,7 +263,7 @@ public abstract class BufferedFile {
     }
   }
 
-  /** Drops the writes that are not in the journal; returns how many bytes they had. */
+  /** Drops the writes that are not in the queue; returns how many bytes they had. */
   public long discard() {
     synchronized (lock) {
       long before = buffer.writtenBytes();
@@ -275,27 +275,27 @@ public abstract class BufferedFile {
     }
   }
 
-  /** Frees all memory, when the journal is closed. */
+  /** Frees all memory, when the queue is closed. */
   public void abandon() {
     synchronized (lock) {
-      buffer.forgetJournaled();
+      buffer.forgetQueued();
       discard();
     }
   }
 
-  /** Whether data that is not in the journal was already here at the previous call. */
+  /** Whether data that is not in the queue was already here at the previous call. */
   public boolean isOld() {
     synchronized (lock) {
-      boolean isOld = wasDirty && buffer.hasUnjournaled();
-      wasDirty = buffer.hasUnjournaled();
+      boolean isOld = wasDirty && buffer.hasUnqueued();
+      wasDirty = buffer.hasUnqueued();
       return isOld;
     }
   }
 
-  /** Whether everything written is in the journal or committed. */
+  /** Whether everything written is in the queue or committed. */
   public boolean isJournaled() {
     synchronized (lock) {
-      return !buffer.hasUnjournaled();
+      return !buffer.hasUnqueued();
     }
   }
 

@@ -33,7 +33,7 @@ public abstract class BufferedFiles<F extends BufferedFile> {
 
   private final LongConsumer budget;
 
-  /** Bounded by the system's limit of open files, plus the length of the journal. */
+  /** Bounded by the system's limit of open files, plus the length of the queue. */
   protected final Map<Long, F> files = new HashMap<>();
 
   /** The files with uncommitted data, and how many bytes that is. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The uncommitted content of one file, as layers over what the cluster has. From oldest to newest:
- * layers in the journal, sealed layers that wait to join it, and the dirty ranges that take writes.
+ * layers in the queue, sealed layers that wait to join it, and the dirty ranges that take writes.
  * Guarded by its file's lock.
  */
 public final class FileBuffer {
@@ -32,7 +32,7 @@ public final class FileBuffer {
     /** Null for a truncation, and for a change of attributes alone. */
     public final @Nullable Payload payload;
 
-    /** Completes when the layer is in the journal or discarded; replaced after a failure. */
+    /** Completes when the layer is in the queue or discarded; replaced after a failure. */
     CompletableFuture<Void> joined = new CompletableFuture<>();
 
     boolean isSending;
@@ -93,7 +93,7 @@ public final class FileBuffer {
     }
   }
 
-  public final Deque<Layer> journaled = new ArrayDeque<>(2);
+  public final Deque<Layer> queued = new ArrayDeque<>(2);
   final Deque<Layer> waiting = new ArrayDeque<>(2);
   private DirtyRanges dirty = new DirtyRanges();
 
@@ -142,23 +142,23 @@ public final class FileBuffer {
     }
   }
 
-  /** Adds a journaled truncation. Everything written before must be in the journal. */
+  /** Adds a queued truncation. Everything written before must be in the queue. */
   public Layer truncate(long size) {
     Layer layer = new Layer(new DirtyRanges(), size);
-    journaled.add(layer);
+    queued.add(layer);
     return layer;
   }
 
   /** The oldest layer is committed. */
   public void removeCommitted() {
-    count(journaled.removeFirst().data, -1);
+    count(queued.removeFirst().data, -1);
   }
 
   public void setStoredSize(long size) {
     storedSize = size;
   }
 
-  /** Drops all that is not in the journal, and returns the waiting layers among it. */
+  /** Drops all that is not in the queue, and returns the waiting layers among it. */
   List<Layer> discard() {
     List<Layer> dropped = List.copyOf(waiting);
     dropped.forEach(layer -> count(layer.data, -1));
@@ -168,9 +168,9 @@ public final class FileBuffer {
     return dropped;
   }
 
-  /** Drops the journaled layers too. */
-  void forgetJournaled() {
-    while (!journaled.isEmpty()) {
+  /** Drops the queued layers too. */
+  void forgetQueued() {
+    while (!queued.isEmpty()) {
       removeCommitted();
     }
   }
@@ -187,7 +187,7 @@ public final class FileBuffer {
   public View view(long offset, long length) {
     List<FileRange> ranges = new ArrayList<>();
     long storedEnd = storedSize;
-    for (Layer layer : journaled) {
+    for (Layer layer : queued) {
       if (layer.payload == null) {
         storedEnd = Math.min(storedEnd, layer.truncatedTo);
         cut(ranges, layer.truncatedTo);
@@ -208,16 +208,16 @@ public final class FileBuffer {
             : new FileRange(range.offset(), range.bytes().slice(0, (int) (size - range.offset()))));
   }
 
-  boolean hasUnjournaled() {
+  boolean hasUnqueued() {
     return isDirty() || !waiting.isEmpty();
   }
 
   boolean isEmpty() {
-    return !hasUnjournaled() && journaled.isEmpty();
+    return !hasUnqueued() && queued.isEmpty();
   }
 
-  /** The end of the data that is not in the journal; 0 if there is none. */
-  public long unjournaledEnd() {
+  /** The end of the data that is not in the queue; 0 if there is none. */
+  public long unqueuedEnd() {
     long end = dirty.end();
     for (Layer layer : waiting) {
       end = Math.max(end, layer.end());

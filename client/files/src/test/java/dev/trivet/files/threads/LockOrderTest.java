@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class LockOrderTest {
   private final ReentrantLock returns = LockOrder.newLock(LockRank.RETURNS);
   private final ReentrantLock follower = LockOrder.newFairLock(LockRank.FOLLOWER);
-  private final ReentrantLock journal = LockOrder.newLock(LockRank.JOURNAL);
+  private final ReentrantLock journal = LockOrder.newLock(LockRank.CHANGE_QUEUE);
   private final MetadataCache cache =
       new MetadataCache(
           _ -> {
@@ -66,7 +66,7 @@ final class LockOrderTest {
   @Test
   void theCachesMonitorUnderALaterLockIsAViolation() {
     assertThatThrownBy(() -> under(journal, () -> inCache(() -> {})))
-        .hasMessageEndingWith("CACHE is taken under JOURNAL");
+        .hasMessageEndingWith("CACHE is taken under CHANGE_QUEUE");
   }
 
   @Test

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that commits a journal's entries in order. It completes the commands of the {@link
+ * The thread that commits a queue's entries in order. It completes the commands of the {@link
  * CommandWindow}, and sends all others itself, one at a time.
  *
  * <p>If the small payloads of a batch add up to more than fits inline, they are uploaded as one
@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * upload is not abandoned for a later caller, because an unused extent stays on the disks for an
  * hour.
  */
-final class JournalSender implements Runnable {
-  private static final Logger LOG = LoggerFactory.getLogger(JournalSender.class);
+final class ChangeSender implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(ChangeSender.class);
   private static final Duration SHARED_UPLOAD_LIMIT = Duration.ofMillis(500);
   private static final Duration STALL_BACKOFF = Duration.ofMillis(500);
 
@@ -45,11 +45,11 @@ final class JournalSender implements Runnable {
     }
   }
 
-  private final Journal journal;
-  private final JournalTarget target;
+  private final ChangeQueue queue;
+  private final CommitTarget target;
   private final CommandWindow window;
 
-  /** Null if the journal is never replicated. */
+  /** Null if the queue is never replicated. */
   private final @Nullable Checkpoints checkpoints;
 
   /** Limits shared uploads, including those that are no longer waited for. */
@@ -60,10 +60,10 @@ final class JournalSender implements Runnable {
   /** The last entry that is committed or rejected. */
   private long finished;
 
-  JournalSender(Journal journal, JournalTarget target, @Nullable Checkpoints checkpoints) {
-    this.window = new CommandWindow(journal, target, checkpoints);
+  ChangeSender(ChangeQueue queue, CommitTarget target, @Nullable Checkpoints checkpoints) {
+    this.window = new CommandWindow(queue, target, checkpoints);
     this.checkpoints = checkpoints;
-    this.journal = journal;
+    this.queue = queue;
     this.target = target;
   }
 
@@ -73,7 +73,7 @@ final class JournalSender implements Runnable {
 
   @Override
   public void run() {
-    RuntimeException cause = new IllegalStateException("the journal's thread ended");
+    RuntimeException cause = new IllegalStateException("the queue's thread ended");
     try {
       sendUntilClosed();
     } catch (InterruptedException e) {
@@ -81,15 +81,15 @@ final class JournalSender implements Runnable {
     } catch (RuntimeException e) {
       cause = e;
     } finally {
-      if (journal.committedSequence() < journal.lastSequence()) {
+      if (queue.committedSequence() < queue.lastSequence()) {
         target.fence(cause);
       }
-      journal.fail(ErrorCode.SESSION_EXPIRED.exception("the mount is fenced", cause), true);
+      queue.fail(ErrorCode.SESSION_EXPIRED.exception("the mount is fenced", cause), true);
     }
   }
 
   private void sendUntilClosed() throws InterruptedException {
-    while (journal.awaitWork()) {
+    while (queue.awaitWork()) {
       window.sendUrgent();
       CommandWindow.Sent oldest = window.oldestOrClose();
       if (oldest == null) {
@@ -102,15 +102,15 @@ final class JournalSender implements Runnable {
   }
 
   private void complete(CommandWindow.Sent sent) throws InterruptedException {
-    List<JournalEntry> entries = sent.command().entries();
+    List<QueuedChange> entries = sent.command().entries();
     try {
       if (sent.results() != null) {
         sent.command().committed(sent.results().get());
       }
     } catch (TrivetException rejection) {
-      List<JournalEntry> later = window.closeAfterRejection();
+      List<QueuedChange> later = window.closeAfterRejection();
       recover(entries, rejection);
-      for (Deque<JournalEntry> rest = new ArrayDeque<>(later); !rest.isEmpty(); ) {
+      for (Deque<QueuedChange> rest = new ArrayDeque<>(later); !rest.isEmpty(); ) {
         send(new MergedEntries(Batches.removeFirst(rest)));
       }
       window.reopen();
@@ -122,27 +122,27 @@ final class JournalSender implements Runnable {
   }
 
   private void sendDueBatches() throws InterruptedException {
-    Batch batch = prepare(journal.poll());
+    Batch batch = prepare(queue.poll());
     while (!batch.isEmpty()) {
       useSharedExtent(batch);
       // Without an upload to overlap, it is better to let the next batch grow.
-      Batch next = prepare(batch.upload() == null ? List.of() : journal.poll());
+      Batch next = prepare(batch.upload() == null ? List.of() : queue.poll());
       send(batch.merged());
       batch = next;
     }
   }
 
-  private Batch prepare(List<JournalEntry> entries) {
+  private Batch prepare(List<QueuedChange> entries) {
     MergedEntries merged = new MergedEntries(entries);
     if (merged.inlineBytes() <= Payload.INLINE_BYTES
-        || journal.isUrgent()
+        || queue.isUrgent()
         || !uploadPermits.tryAcquire()) {
       return new Batch(merged, null);
     }
     return new Batch(
         merged,
         CompletableFuture.supplyAsync(
-            () -> upload(merged.smallPayloads()), task -> Threads.start("journal-upload", task)));
+            () -> upload(merged.smallPayloads()), task -> Threads.start("queue-upload", task)));
   }
 
   private WriteExtentResponse upload(List<Payload> payloads) {
@@ -175,7 +175,7 @@ final class JournalSender implements Runnable {
    * good.
    */
   private void send(MergedEntries batch) throws InterruptedException {
-    for (List<JournalEntry> rest = unfinished(batch.entries());
+    for (List<QueuedChange> rest = unfinished(batch.entries());
         !rest.isEmpty();
         rest = unfinished(rest)) {
       boolean isWhole = rest.size() == batch.entries().size() && Batches.fitsCommand(batch);
@@ -189,8 +189,8 @@ final class JournalSender implements Runnable {
   }
 
   /** The entries that neither this thread nor the leader's replay has committed. */
-  private List<JournalEntry> unfinished(List<JournalEntry> entries) {
-    List<JournalEntry> rest = entries.stream().filter(entry -> entry.sequence > finished).toList();
+  private List<QueuedChange> unfinished(List<QueuedChange> entries) {
+    List<QueuedChange> rest = entries.stream().filter(entry -> entry.sequence > finished).toList();
     int replayed = checkpoints == null ? 0 : checkpoints.adoptReplayed(rest);
     if (replayed > 0) {
       finish(rest.get(replayed - 1));
@@ -198,13 +198,13 @@ final class JournalSender implements Runnable {
     return rest.subList(replayed, rest.size());
   }
 
-  private void finish(JournalEntry last) {
+  private void finish(QueuedChange last) {
     finished = last.sequence;
-    journal.advanceTo(finished);
+    queue.advanceTo(finished);
   }
 
   /** Nothing of a rejected command was applied. Finds the entry that caused the rejection. */
-  private void recover(List<JournalEntry> command, TrivetException rejection)
+  private void recover(List<QueuedChange> command, TrivetException rejection)
       throws InterruptedException {
     if (rejection.code() == ErrorCode.SESSION_EXPIRED) {
       throw rejection;
@@ -218,7 +218,7 @@ final class JournalSender implements Runnable {
     send(new MergedEntries(command.subList(half, command.size())));
   }
 
-  private void retryAlone(JournalEntry entry, TrivetException first) throws InterruptedException {
+  private void retryAlone(QueuedChange entry, TrivetException first) throws InterruptedException {
     TrivetException rejection = first;
     boolean isExpired = false;
     while (true) {
@@ -255,13 +255,13 @@ final class JournalSender implements Runnable {
       LOG.warn("no space for accepted changes; retrying, and rejecting new ones",
           rejection);
     }
-    journal.fail(rejection, false);
+    queue.fail(rejection, false);
     Thread.sleep(STALL_BACKOFF);
   }
 
   /** Does nothing if it turns out that the leader has replayed some of the entries. */
   private void commit(MergedEntries command) {
-    JournalEntry last = command.entries().getLast();
+    QueuedChange last = command.entries().getLast();
     List<Operation> operations = command.operations();
     if (!operations.isEmpty()) {
       long began = command.uploadBeganMillis();

@@ -36,17 +36,17 @@ import org.jspecify.annotations.Nullable;
  * when they fill a command, or at once if a caller waits for a commit. While a {@link
  * JournalReplicator} serves the fsyncs, commands are only checkpoints, and are sent less often.
  *
- * <p>If the cluster has no space for an accepted entry, the journal <em>stalls</em>: it retries,
+ * <p>If the cluster has no space for an accepted entry, the queue <em>stalls</em>: it retries,
  * and meanwhile every wait fails with the cluster's error. Any other rejection of an accepted entry
- * fences the mount and fails the journal for good. Thread-safe; it calls nothing under its lock.
+ * fences the mount and fails the queue for good. Thread-safe; it calls nothing under its lock.
  */
-public final class Journal implements AutoCloseable {
+public final class ChangeQueue implements AutoCloseable {
   /** Backpressure starts at this many entries, or this many bytes of small payloads. */
   private static final int MAX_ENTRIES = 1024;
 
   private static final long MAX_SMALL_BYTES = 4 << 20;
 
-  /** The entries of all journals. One takes up to 2 KiB, with what it keeps in the cache. */
+  /** The entries of all queues. One takes up to 2 KiB, with what it keeps in the cache. */
   private static final Budget ENTRIES = new Budget(Budget.heapPart(16, 32 << 20) / 2048, 32);
 
   /** A checkpoint is due when its first entry has this age, or after a pause of this length. */
@@ -67,14 +67,14 @@ public final class Journal implements AutoCloseable {
 
   private final long lingerNanos;
   private final @Nullable JournalReplicator replicator;
-  private final ReentrantLock lock = LockOrder.newLock(LockRank.JOURNAL);
+  private final ReentrantLock lock = LockOrder.newLock(LockRank.CHANGE_QUEUE);
   private final Condition hasWork = lock.newCondition();
   private final Condition hasRoom = lock.newCondition();
 
   /** All uncommitted entries; {@code unsent} is the suffix that the sender has not taken. */
-  @GuardedBy("lock") private final Deque<JournalEntry> uncommitted = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<QueuedChange> uncommitted = new ArrayDeque<>();
 
-  @GuardedBy("lock") private final Deque<JournalEntry> unsent = new ArrayDeque<>();
+  @GuardedBy("lock") private final Deque<QueuedChange> unsent = new ArrayDeque<>();
 
   @GuardedBy("lock") private final Queue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::sequence));
@@ -88,7 +88,7 @@ public final class Journal implements AutoCloseable {
   /** The last entry that is sent after the linger time even while fsyncs are replicated. */
   @GuardedBy("lock") private long promptSequence;
 
-  /** Set when the journal is started. */
+  /** Set when the queue is started. */
   private volatile @Nullable CommandWindow window;
 
   private volatile long lastSequence;
@@ -97,36 +97,36 @@ public final class Journal implements AutoCloseable {
   /** Entries up to this one are sent without delay. */
   @GuardedBy("lock") private long urgentSequence;
 
-  /** Why the journal is stalled or has failed. */
+  /** Why the queue is stalled or has failed. */
   @GuardedBy("lock") private @Nullable TrivetException error;
 
   @GuardedBy("lock") private boolean isClosed;
 
-  private Journal(Duration linger, @Nullable HolderNetwork holders) {
+  private ChangeQueue(Duration linger, @Nullable HolderNetwork holders) {
     this.replicator = holders == null ? null : new JournalReplicator(holders, this::entriesAfter);
     this.lingerNanos = linger.toNanos();
   }
 
   /**
-   * Starts an empty journal and its sender thread. It is replicated if there are holders.
+   * Starts an empty queue and its sender thread. It is replicated if there are holders.
    *
    * @param linger how long an entry waits for others to share its command
    */
-  public static Journal startReplicated(
+  public static ChangeQueue startReplicated(
       CheckpointTarget target, Duration linger, @Nullable HolderNetwork holders) {
-    Journal journal = new Journal(linger, holders);
-    JournalReplicator replicator = journal.replicator;
-    return journal.startSender(
+    ChangeQueue queue = new ChangeQueue(linger, holders);
+    JournalReplicator replicator = queue.replicator;
+    return queue.startSender(
         target,
         replicator == null
             ? null
             : new Checkpoints(target, replicator::isWanted, replicator::update));
   }
 
-  private Journal startSender(JournalTarget target, @Nullable Checkpoints checkpoints) {
-    JournalSender sender = new JournalSender(this, target, checkpoints);
+  private ChangeQueue startSender(CommitTarget target, @Nullable Checkpoints checkpoints) {
+    ChangeSender sender = new ChangeSender(this, target, checkpoints);
     window = sender.window();
-    Threads.start("volume-journal", sender);
+    Threads.start("volume-queue", sender);
     return this;
   }
 
@@ -137,10 +137,10 @@ public final class Journal implements AutoCloseable {
    * @param payload the data of the first operation, if that is a write
    */
   public long append(
-      List<Operation> operations, @Nullable Payload payload, JournalEntry.Listener listener) {
+      List<Operation> operations, @Nullable Payload payload, QueuedChange.Listener listener) {
     lock.lock();
     try {
-      return add(new JournalEntry(operations, payload, listener, null));
+      return add(new QueuedChange(operations, payload, listener, null));
     } finally {
       lock.unlock();
     }
@@ -148,19 +148,19 @@ public final class Journal implements AutoCloseable {
 
   /** Appends a tentative entry. The future has its first result, or the cluster's rejection. */
   public CompletableFuture<OperationResult> propose(
-      List<Operation> operations, @Nullable Payload payload, JournalEntry.Listener listener) {
+      List<Operation> operations, @Nullable Payload payload, QueuedChange.Listener listener) {
     CompletableFuture<OperationResult> decision = new CompletableFuture<>();
     lock.lock();
     try {
       requireNoError();
-      hurry(add(new JournalEntry(operations, payload, listener, decision)));
+      hurry(add(new QueuedChange(operations, payload, listener, decision)));
       return decision;
     } finally {
       lock.unlock();
     }
   }
 
-  @GuardedBy("lock") private long add(JournalEntry entry) {
+  @GuardedBy("lock") private long add(QueuedChange entry) {
     entry.sequence = lastSequence + 1;
     entry.appendedNanos = System.nanoTime();
     lastSequence = entry.sequence;
@@ -239,12 +239,12 @@ public final class Journal implements AutoCloseable {
   }
 
   /** The entries that directly follow one; none during a stall. */
-  List<JournalEntry> entriesAfter(long sequence) {
-    List<JournalEntry> found = new ArrayList<>();
+  List<QueuedChange> entriesAfter(long sequence) {
+    List<QueuedChange> found = new ArrayList<>();
     lock.lock();
     try {
       if (error == null && sequence >= committedSequence) {
-        for (JournalEntry entry : uncommitted.reversed()) {
+        for (QueuedChange entry : uncommitted.reversed()) {
           if (entry.sequence <= sequence) {
             break;
           }
@@ -263,16 +263,16 @@ public final class Journal implements AutoCloseable {
   }
 
   /**
-   * Blocks while the journal is full. Concurrent callers may each exceed the limit by one change.
+   * Blocks while the queue is full. Concurrent callers may each exceed the limit by one change.
    *
-   * @throws TrivetException if the journal is stalled or has failed
+   * @throws TrivetException if the queue is stalled or has failed
    */
   public void awaitRoom() {
     lock.lock();
     try {
       requireNoError();
       while (isFull()) {
-        // Another journal may have taken the room since the last entry was appended.
+        // Another queue may have taken the room since the last entry was appended.
         hasWork.signal();
         hasRoom.awaitUninterruptibly();
         requireNoError();
@@ -301,7 +301,7 @@ public final class Journal implements AutoCloseable {
   // The methods below are for the sender.
 
   /**
-   * Waits until a batch is due or a command is in flight. Returns false once the journal is closed.
+   * Waits until a batch is due or a command is in flight. Returns false once the queue is closed.
    */
   boolean awaitWork() throws InterruptedException {
     lock.lock();
@@ -320,7 +320,7 @@ public final class Journal implements AutoCloseable {
   }
 
   /** The next batch if a caller waits for it and it meets a condition, otherwise none. */
-  List<JournalEntry> pollUrgent(Predicate<List<JournalEntry>> condition) {
+  List<QueuedChange> pollUrgent(Predicate<List<QueuedChange>> condition) {
     lock.lock();
     try {
       if (unsent.isEmpty()
@@ -336,7 +336,7 @@ public final class Journal implements AutoCloseable {
   }
 
   /** The next batch if it is due, otherwise none. */
-  List<JournalEntry> poll() {
+  List<QueuedChange> poll() {
     lock.lock();
     try {
       return isDue() ? nextBatch() : List.of();
@@ -345,9 +345,9 @@ public final class Journal implements AutoCloseable {
     }
   }
 
-  @GuardedBy("lock") private List<JournalEntry> nextBatch() {
-    List<JournalEntry> batch = Batches.removeFirst(unsent);
-    unsentSmallBytes -= batch.stream().mapToLong(JournalEntry::smallBytes).sum();
+  @GuardedBy("lock") private List<QueuedChange> nextBatch() {
+    List<QueuedChange> batch = Batches.removeFirst(unsent);
+    unsentSmallBytes -= batch.stream().mapToLong(QueuedChange::smallBytes).sum();
     return batch;
   }
 

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The cluster, as the journal needs it. Methods block during an outage and throw {@link
+ * The cluster, as the queue needs it. Methods block during an outage and throw {@link
  * dev.trivet.errors.TrivetException}.
  */
-public interface JournalTarget {
+public interface CommitTarget {
   /**
    * Applies operations atomically and exactly once. Called by one thread at a time.
    *

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * visible to programs, so it must be committed. A tentative entry has a caller that waits for the
  * cluster's decision, and may be rejected without harm.
  */
-public final class JournalEntry {
-  /** Called by the journal's thread, in order, before the entry counts as committed. */
+public final class QueuedChange {
+  /** Called by the queue's thread, in order, before the entry counts as committed. */
   @FunctionalInterface
   public interface Listener {
     Listener NONE = (_, _) -> {};
@@ -47,7 +47,7 @@ public final class JournalEntry {
   long sequence;
   long appendedNanos;
 
-  JournalEntry(
+  QueuedChange(
       List<Operation> operations,
       @Nullable Payload payload,
       Listener listener,
