@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Marker;
 
 /** The rules that span modules. The server's layers are checked by {@code LayeringTest}. */
 @AnalyzeClasses(

@@ -91,7 +91,7 @@ public final class LongRun implements Callable<Integer> {
       paramLabel = "DIR",
       required = true,
       description = "Gets summary.md, and a directory with the report of each seed.")
-  private Path folder = Path.of("");
+  private Path directory = Path.of("");
 
   /** The command-line entry point. */
   public static void main(String[] arguments) {
@@ -105,10 +105,10 @@ public final class LongRun implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     List<Path> reports = new ArrayList<>();
-    Path summary = folder.resolve("summary.md");
+    Path summary = directory.resolve("summary.md");
     long seed = firstSeed;
     for (List<String> kinds : runs()) {
-      Path place = folder.resolve(Long.toString(seed));
+      Path place = directory.resolve(Long.toString(seed));
       Path report = ChaosProcess.report(place);
       if (!Series.isReport(report)) {
         run(place, seed, kinds);

@@ -40,7 +40,8 @@ public final class Libc {
   public static int call(String function, long... arguments) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment state = arena.allocate(CALL_STATE);
-      return (int) orErrno((int) invoke(state, function, arguments), state);
+      int result = (int) invoke(state, function, arguments);
+      return (int) orErrno(result, state);
     }
   }
 

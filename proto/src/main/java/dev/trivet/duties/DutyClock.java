@@ -6,8 +6,8 @@ import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
- * The clocks of a runner. A duty is judged by the time for which the process has been running, so
- * that a pause of the process or its machine makes none overdue.
+ * The clocks of a runner. A duty's lateness is measured by the time for which the process has been
+ * running, so that a pause of the process or its machine makes none overdue.
  *
  * <p>Thread-safe.
  */

@@ -1,6 +1,5 @@
 package dev.trivet.duties;
 
-
 import dev.trivet.errors.Outage;
 import dev.trivet.proto.api.DutyStatus;
 import java.time.Duration;
@@ -60,9 +59,7 @@ final class DutyLoop {
       health.crashed();
       // First, because logging needs memory and can block.
       runner.fail(e);
-      log.error("duty {} met a fatal error, which ends the process: {}",
-          duty.name(),
-          e.toString());
+      log.error("duty {} met a fatal error, which ends the process: {}", duty.name(), e.toString());
     }
   }
 
@@ -96,7 +93,7 @@ final class DutyLoop {
   private Duration backOff(Throwable failure) {
     String cause = Failures.name(failure);
     failures = health.failed(cause, runner.excuses(failure));
-    if (!isNews(cause)) {
+    if (!isNewCause(cause)) {
       log.debug("duty {} failed again", duty.name(), failure);
     } else if (Failures.isExpected(failure)) {
       log.info(
@@ -110,7 +107,7 @@ final class DutyLoop {
     return duty.schedule().backoff(failures);
   }
 
-  private boolean isNews(String cause) {
+  private boolean isNewCause(String cause) {
     long now = runner.clock().nanos();
     if ((cause.equals(loggedCause) && now - loggedNanos < QUIET.toNanos())
         || !outage.failed(cause)) {

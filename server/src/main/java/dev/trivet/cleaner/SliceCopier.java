@@ -1,6 +1,5 @@
 package dev.trivet.cleaner;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentStorage;
@@ -153,9 +152,7 @@ final class SliceCopier {
           && e.code() != ErrorCode.INVALID_RANGE) {
         throw e;
       }
-      LOG.info("the cleaner skips extent {}: {}",
-          extentOf(slice),
-          e.getMessage());
+      LOG.info("the cleaner skips extent {}: {}", extentOf(slice), e.getMessage());
       return false;
     }
   }

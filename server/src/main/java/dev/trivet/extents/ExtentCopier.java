@@ -127,11 +127,11 @@ public final class ExtentCopier {
    */
   private long gather(ExtentId id, List<Source> sources, ExtentWriter writer) {
     List<String> failures = new ArrayList<>();
-    boolean hasAllAnswered;
+    boolean hasAllResponses;
     long before;
     do {
       before = writer.size();
-      hasAllAnswered = !placement.awaitsHolderOf(id);
+      hasAllResponses = !placement.awaitsHolderOf(id);
       failures.clear();
       for (Source source : sources) {
         try {
@@ -141,17 +141,19 @@ public final class ExtentCopier {
             throw e;
           }
           requireOther(e);
-          hasAllAnswered &=
+          hasAllResponses &=
               e.code() == ErrorCode.DATA_CORRUPT || e.code() == ErrorCode.EXTENT_UNAVAILABLE;
           failures.add(source.holder() + ": " + e.getMessage());
         }
       }
     } while (writer.size() > before);
-    if (hasAllAnswered) {
+    if (hasAllResponses) {
       onLost.accept(id);
     }
     ErrorCode code =
-        hasAllAnswered && writer.size() > 0 ? ErrorCode.DATA_CORRUPT : ErrorCode.EXTENT_UNAVAILABLE;
+        hasAllResponses && writer.size() > 0
+            ? ErrorCode.DATA_CORRUPT
+            : ErrorCode.EXTENT_UNAVAILABLE;
     throw code.exception(
         "extent " + id + " could be copied from no node: " + String.join("; ", failures));
   }

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.store.Directories;
 import java.io.IOException;
@@ -153,9 +152,7 @@ final class ExtentDirectory {
       // It has vanished, which is the damage.
       return true;
     } catch (IOException e) {
-      LocalExtents.LOG.warn("the damaged file of extent {} stays until it can be renamed",
-          id,
-          e);
+      LocalExtents.LOG.warn("the damaged file of extent {} stays until it can be renamed", id, e);
       return false;
     }
   }
@@ -193,8 +190,8 @@ final class ExtentDirectory {
               } else if (damaged != null) {
                 onDamaged.accept(damaged);
               } else if (id(name, partition, INTACT) == null) {
-                LocalExtents.LOG.warn("ignoring the unknown file {}",
-                    shard(partition).resolve(name));
+                LocalExtents.LOG.warn(
+                    "ignoring the unknown file {}", shard(partition).resolve(name));
               }
             });
   }

@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.state.entry.ExtentId;

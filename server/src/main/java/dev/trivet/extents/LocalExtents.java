@@ -1,6 +1,5 @@
 package dev.trivet.extents;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.ExtentIndex.Copy;
@@ -120,9 +119,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       Files.deleteIfExists(files.incomplete(id));
     } catch (IOException e) {
-      LOG.warn("{} could not be removed",
-          files.incomplete(id),
-          e);
+      LOG.warn("{} could not be removed", files.incomplete(id), e);
     } finally {
       index.gaveUp(id);
     }
@@ -339,9 +336,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
     try {
       return copy.sizeBytes != 0 ? copy.sizeBytes : read(id, ExtentReader::size);
     } catch (TrivetException e) {
-      LOG.debug("the size of extent {} is unknown",
-          id,
-          e);
+      LOG.debug("the size of extent {} is unknown", id, e);
       return 0;
     }
   }
@@ -468,9 +463,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
         files.deleteDamaged(id);
       }
     } catch (IOException e) {
-      LOG.warn("the damaged copy of extent {} could not be removed",
-          id,
-          e);
+      LOG.warn("the damaged copy of extent {} could not be removed", id, e);
     } finally {
       renaming.unlock();
     }
@@ -495,8 +488,7 @@ public final class LocalExtents implements ExtentPresence, AutoCloseable {
       if (!index.isCurrent(id, token) || !files.markDamaged(id)) {
         return;
       }
-      LOG.error("{}; it is set aside until another node's copy is here",
-          why);
+      LOG.error("{}; it is set aside until another node's copy is here", why);
       setAside.add(id);
       // Last: this admits an intact copy, which must not be the file that is renamed.
       index.beginRemoval(id);

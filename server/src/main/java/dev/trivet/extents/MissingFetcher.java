@@ -87,8 +87,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
   private final Progress progress = new Progress();
   private final Duty duty =
       Duty.named("missing-extents", Schedule.every(ROUND).startingAtOnce())
-          .logging(
-              DutyEvents.failingAs(getMarker("MissingFetcher.round-failed")))
+          .logging(DutyEvents.failingAs(getMarker("MissingFetcher.round-failed")))
           .showing(progress)
           .running(this::step);
 
@@ -315,9 +314,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
       if (size != null) {
         copier.copy(id, size, rows.logTime());
         long count = fetched.incrementAndGet();
-        LOG.debug("extent {} was fetched, number {} since the start",
-            id,
-            count);
+        LOG.debug("extent {} was fetched, number {} since the start", id, count);
       }
       forget(id);
     } catch (TrivetException e) {
@@ -326,9 +323,7 @@ public final class MissingFetcher implements AppliedListener, AutoCloseable {
         pause(id, isDamaged ? HOPELESS_PAUSE_NANOS : 0);
         // Damage concerns one extent, so each is named.
         if (isDamaged || outage.failed(e.code())) {
-          LOG.info("extent {} is still missing: {}",
-              id,
-              e.getMessage());
+          LOG.info("extent {} is still missing: {}", id, e.getMessage());
         }
       }
     } catch (RuntimeException e) {

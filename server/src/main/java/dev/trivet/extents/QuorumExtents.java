@@ -322,9 +322,7 @@ public final class QuorumExtents implements ExtentStorage {
       }
       local.delete(id);
     } catch (TrivetException e) {
-      LOG.debug("extent {} is left to the sweeper",
-          id,
-          e);
+      LOG.debug("extent {} is left to the sweeper", id, e);
     }
   }
 
@@ -398,8 +396,7 @@ public final class QuorumExtents implements ExtentStorage {
       try {
         peerReads.read(holder, id, delivery.next, end - delivery.next, delivery);
         if (unreadable.remove(holder.name())) {
-          LOG.info("extents can be read from {} again",
-              holder.name());
+          LOG.info("extents can be read from {} again", holder.name());
         }
         return true;
       } catch (TrivetException e) {
@@ -421,10 +418,7 @@ public final class QuorumExtents implements ExtentStorage {
     boolean isOutage = failure.code() != ErrorCode.DATA_CORRUPT && !holder.equals(network.self());
     if (failure.code() != ErrorCode.EXTENT_UNAVAILABLE
         && (!isOutage || unreadable.add(holder.name()))) {
-      LOG.warn("extent {} could not be read from {}: {}",
-          id,
-          holder.name(),
-          failure.getMessage());
+      LOG.warn("extent {} could not be read from {}: {}", id, holder.name(), failure.getMessage());
     }
     boolean lacksCopy =
         failure.code() == ErrorCode.EXTENT_UNAVAILABLE || failure.code() == ErrorCode.DATA_CORRUPT;

@@ -151,8 +151,7 @@ public final class Scrubber implements AutoCloseable {
     scrub(null, first);
     passes.incrementAndGet();
     if (passBytes > 0) {
-      LOG.info("all extents were read through, {} bytes",
-          passBytes);
+      LOG.info("all extents were read through, {} bytes", passBytes);
     }
   }
 
@@ -171,7 +170,7 @@ public final class Scrubber implements AutoCloseable {
         if (end != null && id.compareTo(end) > 0) {
           return;
         }
-        awaitWhole();
+        awaitHealthy();
         progress.note();
         if (isOld(id)) {
           passBytes += verify(id, pace.bytesASecond()).orElse(0);
@@ -182,7 +181,7 @@ public final class Scrubber implements AutoCloseable {
   }
 
   /** Waits for pending repairs, which already load the disk and the other nodes. */
-  private void awaitWhole() throws InterruptedException {
+  private void awaitHealthy() throws InterruptedException {
     long waited = 0;
     while (local.damagedCount() > hopeless || !isReconciled.getAsBoolean()) {
       TimeUnit.SECONDS.sleep(HEALING_SECONDS);
@@ -204,9 +203,7 @@ public final class Scrubber implements AutoCloseable {
       // Null if the file has vanished, which the read will detect.
       return completed == null || !completed.plus(pace.minAge()).isAfter(clock.instant());
     } catch (TrivetException e) {
-      LOG.debug("failed to read the age of extent {}",
-          id,
-          e);
+      LOG.debug("failed to read the age of extent {}", id, e);
       return true;
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.journal;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.PeerErrors;
@@ -59,8 +58,7 @@ public final class HolderService extends JournalHoldersGrpc.JournalHoldersImplBa
       // Mounts continue with the other holders, so only this node can report it.
       if (!isFailing && !(e instanceof ClosedChannelException)) {
         isFailing = true;
-        LOG.warn("failed to write the journal: {}",
-            e.toString());
+        LOG.warn("failed to write the journal: {}", e.toString());
       }
       throw ErrorCode.INTERNAL.exception("failed to write the journal: " + e, e);
     }

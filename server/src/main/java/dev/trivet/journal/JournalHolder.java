@@ -1,6 +1,5 @@
 package dev.trivet.journal;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -52,7 +51,8 @@ public final class JournalHolder {
       return;
     }
     if (!scan()) {
-      LOG.warn("journal segments are missing or unreadable; the current journals depend on the other nodes");
+      LOG.warn(
+          "journal segments are missing or unreadable; the current journals depend on the other nodes");
       segments.repair(applied.get().lastEpoch());
     }
     isStarted = true;
@@ -104,7 +104,8 @@ public final class JournalHolder {
         // A damaged record supplies no entries, but keeps this node from reporting the end.
         held(journal).add(record, segment, offset);
         if (!isIntact) {
-          LOG.warn("journal segment {} has a flipped bit in the record at {}; volume id {} depends on the other nodes' copies",
+          LOG.warn(
+              "journal segment {} has a flipped bit in the record at {}; volume id {} depends on the other nodes' copies",
               segment,
               offset,
               journal.getVolumeId());

@@ -295,14 +295,14 @@ public final class Lessor implements AppliedListener, AutoCloseable {
       // An expiry deletes the lease's keys.
       return;
     }
-    long askedMillis = clock.millis();
+    long requestedMillis = clock.millis();
     if (deadlines.size() == 0) {
       return;
     }
     catchUp(known);
     List<Deadlines.Overdue> overdue;
     do {
-      overdue = deadlines.takeOverdue(askedMillis, EXPIRE_LIMIT);
+      overdue = deadlines.takeOverdue(requestedMillis, EXPIRE_LIMIT);
     } while (!overdue.isEmpty() && propose(known, leadership.term(), overdue));
   }
 
@@ -323,11 +323,11 @@ public final class Lessor implements AppliedListener, AutoCloseable {
    */
   private <T> T await(CompletableFuture<T> response)
       throws InterruptedException, ExecutionException, TimeoutException {
-    long askedNanos = thread.nanos().getAsLong();
+    long requestedNanos = thread.nanos().getAsLong();
     try {
       return thread.waits().get(response, RESPONSE_WAIT_SECONDS);
     } finally {
-      long silentNanos = thread.nanos().getAsLong() - askedNanos;
+      long silentNanos = thread.nanos().getAsLong() - requestedNanos;
       if (silentNanos > TimeUnit.MILLISECONDS.toNanos(LONGEST_SILENCE_MILLIS)) {
         deadlines.renewAll(clock.millis());
       }
@@ -345,9 +345,7 @@ public final class Lessor implements AppliedListener, AutoCloseable {
                 deadlines.fill(
                     lease.getId(), lease.getGrant(), lease.getTtlSeconds(), clock.millis()));
         if (deadlines.open()) {
-          LOG.info("keeps the time of {} leases in term {}",
-              deadlines.size(),
-              term);
+          LOG.info("keeps the time of {} leases in term {}", deadlines.size(), term);
         }
       }
     } finally {

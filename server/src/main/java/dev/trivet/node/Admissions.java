@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.admin.CopyGuard;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Failures;
@@ -73,9 +72,7 @@ final class Admissions {
         } catch (TrivetException | ExecutionException | TimeoutException e) {
           Failures.escalateError(e);
           // A node that died before catching up must not block the others.
-          LOG.debug("the place {} waits for another round",
-              place.getId(),
-              e);
+          LOG.debug("the place {} waits for another round", place.getId(), e);
         }
       }
     }
@@ -103,8 +100,7 @@ final class Admissions {
     } else {
       GiveUpPlace done = GiveUpPlace.newBuilder().setId(place.getId()).build();
       await(log.propose(Command.newBuilder().setGiveUpPlace(done).build()), PROPOSAL);
-      LOG.info("{} has joined under its reservation",
-          member.get().name());
+      LOG.info("{} has joined under its reservation", member.get().name());
     }
   }
 

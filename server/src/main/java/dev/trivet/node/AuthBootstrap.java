@@ -55,8 +55,7 @@ final class AuthBootstrap {
     LOG.info("serving no client until authentication is on");
     try (Passwords passwords = Passwords.configured()) {
       // A node that is only replaying its log must not spend its CPU time on this.
-      Supplier<Future<HashedPassword>> hash =
-          Suppliers.memoize(() -> passwords.hash(password));
+      Supplier<Future<HashedPassword>> hash = Suppliers.memoize(() -> passwords.hash(password));
       BootstrapServer.retryUntil(
           this::isEnabled, "authentication is on", () -> enable(hash), options, fatal);
     }
@@ -86,7 +85,7 @@ final class AuthBootstrap {
             Command.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()))) {
       Outcome outcome = get(log.propose(command.build())).outcome();
       if (outcome.hasRefusal() && !command.hasAddUser()) {
-        throw new ExecutionException(Statuses.ofRefusal(outcome.getRefusal()));
+        throw new ExecutionException(Statuses.ofRejection(outcome.getRefusal()));
       }
     }
     LOG.info("enabled authentication, with root's password from --root-password-file");

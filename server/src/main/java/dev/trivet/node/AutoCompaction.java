@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;
 import dev.trivet.proto.etcd.CompactionRequest;
@@ -136,8 +135,7 @@ final class AutoCompaction {
             .build();
     // A client may have compacted further meanwhile.
     if (!log.propose(command).get(PROPOSAL_SECONDS, TimeUnit.SECONDS).outcome().hasRefusal()) {
-      LOG.info("compacted the key history before revision {}",
-          dueRevision);
+      LOG.info("compacted the key history before revision {}", dueRevision);
     }
   }
 }

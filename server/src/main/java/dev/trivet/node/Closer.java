@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.slf4j.Logger;
@@ -27,9 +26,7 @@ final class Closer implements AutoCloseable {
       try {
         resource.close();
       } catch (Exception e) {
-        LOG.warn("closing {} failed",
-            resource.getClass().getSimpleName(),
-            e);
+        LOG.warn("closing {} failed", resource.getClass().getSimpleName(), e);
       }
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Progress;
 import dev.trivet.duties.Schedule;
@@ -167,7 +166,8 @@ final class DiskSpaceMonitor {
     liveBytes = live;
     long usable = disk.usage().inodes().areExhausted() ? 0 : store.usableBytes();
     if (!isRaised && limits.isExceeded(live, usable) && isInUse(self.id())) {
-      LOG.warn("no space: the store holds {} bytes, quota {}; the disk has {} left, reserve {}",
+      LOG.warn(
+          "no space: the store holds {} bytes, quota {}; the disk has {} left, reserve {}",
           live,
           limits.quotaBytes(),
           usable,
@@ -176,9 +176,7 @@ final class DiskSpaceMonitor {
       return true;
     }
     if (isRaised && limits.hasRoom(live, usable)) {
-      LOG.info("space again: the store holds {} bytes, the disk has {} left",
-          live,
-          usable);
+      LOG.info("space again: the store holds {} bytes, the disk has {} left", live, usable);
       propose(self.id(), false);
       return false;
     }

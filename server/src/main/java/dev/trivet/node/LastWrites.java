@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.peer.ObserveNodeResponse;
@@ -46,7 +45,8 @@ final class LastWrites {
     if (!isNeeded()) {
       return;
     }
-    LOG.info("volumes are mounted and the quorum needs this node, so it serves for up to {} s more",
+    LOG.info(
+        "volumes are mounted and the quorum needs this node, so it serves for up to {} s more",
         limit.toSeconds());
     do {
       Thread.sleep(INTERVAL);

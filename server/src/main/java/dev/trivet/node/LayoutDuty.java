@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import com.google.protobuf.TextFormat;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.duties.Duty;
@@ -133,8 +132,7 @@ final class LayoutDuty {
               .get(PROPOSAL_SECONDS, TimeUnit.SECONDS)
               .outcome();
       if (outcome.hasRefusal()) {
-        LOG.info("a layout change was rejected: {}",
-            outcome.getRefusal().getMessage());
+        LOG.info("a layout change was rejected: {}", outcome.getRefusal().getMessage());
         return;
       }
       LOG.info("layout: {}", describe(command));
@@ -159,13 +157,11 @@ final class LayoutDuty {
           case TRANSFER_LEADERSHIP -> membership.transferLeadership(change.name());
         };
     return result
-        .thenRun(() ->
-            LOG.info("voters: {} {}",
-                change.kind(),
-                change.name()))
+        .thenRun(() -> LOG.info("voters: {} {}", change.kind(), change.name()))
         .exceptionallyCompose(failure -> {
           Failures.escalateError(failure);
-          LOG.info("voters: {} {} failed and will be retried: {}",
+          LOG.info(
+              "voters: {} {} failed and will be retried: {}",
               change.kind(),
               change.name(),
               failure.getMessage());

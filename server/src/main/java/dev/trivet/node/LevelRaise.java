@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
@@ -56,9 +55,7 @@ record LevelRaise(Replica replica, MemberReports reports) {
     int level = replica.featureLevel();
     if (mayRaise && !ServedLevel.isReachedBy(level)) {
       var _ = BootstrapServer.get(replica.propose(FeatureLevel.raiseTo(ServedLevel.LOWEST)));
-      LOG.info("raised the feature level from {} to {}",
-          level,
-          ServedLevel.LOWEST);
+      LOG.info("raised the feature level from {} to {}", level, ServedLevel.LOWEST);
     }
   }
 

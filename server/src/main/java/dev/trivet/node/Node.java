@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.ClientApi;
 import dev.trivet.api.admin.MemberReports;
 import dev.trivet.api.port.PortServices;
@@ -111,15 +110,15 @@ public final class Node implements AutoCloseable {
     DutyRunner runner = runners.apply(onFatal.andThen(crash::complete));
     Closer closer = new Closer();
     try {
-      DataDirectory folder = closer.add(DataDirectory.open(options.data()));
+      DataDirectory directory = closer.add(DataDirectory.open(options.data()));
       PortCheck.requireFree(options);
-      Identity identity = identify(options, folder.path());
+      Identity identity = identify(options, directory.path());
       if (identity.isComplete()) {
-        StagedParts.settle(folder.path(), identity.clusterId());
-        DataParts.requireAll(folder.path());
+        StagedParts.settle(directory.path(), identity.clusterId());
+        DataParts.requireAll(directory.path());
       }
       NodeContext context =
-          closer.add(new NodeContext(folder.path(), identity, options.trust(), runner, onFatal));
+          closer.add(new NodeContext(directory.path(), identity, options.trust(), runner, onFatal));
       Node node = build(closer, context, options, rootPassword, fatal);
       // On another thread, because closing waits for the duties.
       var _ = crash.thenRunAsync(node::close, Thread.ofPlatform().name("node-end").daemon()::start);
@@ -130,13 +129,13 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private static Identity identify(NodeOptions options, Path folder)
+  private static Identity identify(NodeOptions options, Path directory)
       throws IOException, InterruptedException {
-    IdentityFile file = new IdentityFile(folder);
+    IdentityFile file = new IdentityFile(directory);
     SecureRandom random = new SecureRandom();
     Identity known = file.open(new InitialMember(options.name(), options.addresses()), random);
     // Only now is it known to be a node's own, and not a shared one such as /tmp.
-    PrivateDirectory.create(folder);
+    PrivateDirectory.create(directory);
     return known.isMember()
         ? known
         : BootstrapServer.wait(
@@ -150,15 +149,15 @@ public final class Node implements AutoCloseable {
       @Nullable String rootPassword,
       CompletableFuture<Throwable> fatal)
       throws IOException, InterruptedException {
-    Path folder = node.folder();
+    Path directory = node.folder();
     Identity identity = node.identity();
     Generations generations =
-        Generations.open(folder, identity.clusterId(), node.self(), node.onFatal());
+        Generations.open(directory, identity.clusterId(), node.self(), node.onFatal());
     StorageLayer storage =
         StorageLayer.open(
             node,
             StoreOptions.forHeap(Runtime.getRuntime().maxMemory()),
-            DiskSpace.of(folder, options.space().reserveBytes()));
+            DiskSpace.of(directory, options.space().reserveBytes()));
     CommitDetector commits = new CommitDetector(storage.localExtents().priority());
     ReplicationLayer replication =
         ReplicationLayer.start(
@@ -179,8 +178,8 @@ public final class Node implements AutoCloseable {
     node.own(new Joining(node.trust(), node.self(), options.initial(), replica::members))
         .start(node.runner());
     if (!identity.isComplete()) {
-      DataParts.sync(folder);
-      new IdentityFile(folder).write(identity.complete());
+      DataParts.sync(directory);
+      new IdentityFile(directory).write(identity.complete());
     }
     new LevelRaise(replica, new MemberReports(storage.channels(), node.self(), peers.report()))
         .await(options, fatal);
@@ -192,9 +191,7 @@ public final class Node implements AutoCloseable {
       new AuthBootstrap(replica, storage.state()::access).await(options, rootPassword, fatal);
     }
     PortServices served = clients.serve();
-    LOG.info("{} serves at {}",
-        node.self().name(),
-        node.self().clientAddress());
+    LOG.info("{} serves at {}", node.self().name(), node.self().clientAddress());
     return new Node(
         closer,
         replica,

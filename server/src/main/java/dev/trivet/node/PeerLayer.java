@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.monitor.RecentActivity;
 import dev.trivet.api.port.grpc.PortCredentials;
@@ -52,7 +51,8 @@ public record PeerLayer(
     report.add(fields -> fields.addAllDuties(node.runner().statuses()));
     RecentActivity recent = new RecentActivity(node.self().name(), InstantSource.system());
     if (options.isPeerPortOpen()) {
-      LOG.warn("the peer ports listen beyond loopback without authentication: anyone who reaches them"
+      LOG.warn(
+          "the peer ports listen beyond loopback without authentication: anyone who reaches them"
               + " has full access. Set --secret, or --peer-cert, --peer-key and --peer-ca");
     }
     node.own(

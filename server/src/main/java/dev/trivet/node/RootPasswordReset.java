@@ -1,6 +1,5 @@
 package dev.trivet.node;
 
-
 import dev.trivet.api.auth.Passwords;
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.Schedule;

@@ -230,12 +230,12 @@ public final class StateMachine {
     if (required > 0 && required > FeatureLevel.in(context.rows())) {
       return EntryContext.reject(ErrorCode.UPGRADE_NOT_FINALIZED);
     }
-    ErrorCode refusal = Permissions.reject(access, context.rows(), command);
-    if (refusal == null) {
-      refusal = SpaceAlarms.refusal(context, command);
+    ErrorCode rejection = Permissions.reject(access, context.rows(), command);
+    if (rejection == null) {
+      rejection = SpaceAlarms.refusal(context, command);
     }
-    if (refusal != null) {
-      return EntryContext.reject(refusal);
+    if (rejection != null) {
+      return EntryContext.reject(rejection);
     }
     Outcome readOnly = isStandby ? StandbyGuard.reject(context.rows(), command) : null;
     if (readOnly != null) {

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * range} of its inode numbers, or a bucket's name and the zero byte after it.
  *
  * <p>Groups are hashed into a fixed number of slots, so an unchanged group may count as changed,
- * but never the reverse. Nothing is stored: the answers hold only for the indexes of {@linkplain
+ * but never the reverse. Nothing is stored: the results hold only for the indexes of {@linkplain
  * #mark marks} that this object remembers. It is discarded when the tables are closed or replaced.
  * A virtual machine that is rolled back with its memory keeps it, and then uses indexes a second
  * time, but has forgotten the marks since.

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,9 +61,7 @@ final class ManualCompactor implements AutoCloseable {
           return;
         }
         if (needed > spare) {
-          LOG.info("table {} is not rewritten: the disk can spare {} bytes",
-              table.getKey(),
-              spare);
+          LOG.info("table {} is not rewritten: the disk can spare {} bytes", table.getKey(), spare);
         } else {
           database.compactRange(table.getValue(), null, null, options);
           // The space is not free yet: a checkpoint may retain the old files.

@@ -14,7 +14,7 @@ final class NoTables implements OpenTables {
     this.directory = directory;
   }
 
-  private StoreException refusal() {
+  private StoreException rejection() {
     return new StoreException(
         "the store in " + directory + " is closed, for its content could not be replaced");
   }
@@ -24,17 +24,17 @@ final class NoTables implements OpenTables {
     return new Rows() {
       @Override
       public byte @Nullable [] get(Table table, byte[] key) {
-        throw refusal();
+        throw rejection();
       }
 
       @Override
       public Cursor scan(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
-        throw refusal();
+        throw rejection();
       }
 
       @Override
       public Cursor scanBackward(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
-        throw refusal();
+        throw rejection();
       }
     };
   }
@@ -42,27 +42,27 @@ final class NoTables implements OpenTables {
   @Override
   public ReadView view(Runnable onClose) {
     onClose.run();
-    throw refusal();
+    throw rejection();
   }
 
   @Override
   public Writes begin() {
-    throw refusal();
+    throw rejection();
   }
 
   @Override
   public void flush() {
-    throw refusal();
+    throw rejection();
   }
 
   @Override
   public void checkpoint(Path target) {
-    throw refusal();
+    throw rejection();
   }
 
   @Override
   public void reclaim(long spareBytes) {
-    throw refusal();
+    throw rejection();
   }
 
   @Override
@@ -72,7 +72,7 @@ final class NoTables implements OpenTables {
 
   @Override
   public Store.Size size() {
-    throw refusal();
+    throw rejection();
   }
 
   @Override

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
@@ -210,9 +209,7 @@ final class OpenDatabase implements OpenTables {
    */
   private void notJoined(RocksDBException cause) {
     StoreException failure = readFailure("joining files", cause);
-    LOG.debug("small files of {} stay as they are",
-        directory,
-        failure);
+    LOG.debug("small files of {} stay as they are", directory, failure);
   }
 
   /** Without a snapshot. */

@@ -1,6 +1,5 @@
 package dev.trivet.store;
 
-
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -450,9 +449,7 @@ public final class Store implements AutoCloseable {
     try {
       open.flush();
     } catch (StoreException e) {
-      LOG.warn("the entries applied last are not in {}: the next start repeats them",
-          directory,
-          e);
+      LOG.warn("the entries applied last are not in {}: the next start repeats them", directory, e);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.watch;
 
-
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -31,9 +30,7 @@ final class Deliveries {
         watch.deliver(batch);
       } catch (RuntimeException e) {
         // One broken stream must not affect the others.
-        LOG.warn("cancelling a watch whose sink failed at revision {}",
-            watch.next(),
-            e);
+        LOG.warn("cancelling a watch whose sink failed at revision {}", watch.next(), e);
         watch.cancel();
       }
     }

@@ -1,6 +1,5 @@
 package dev.trivet.watch;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.state.entry.Change.KeysChanged;
@@ -105,9 +104,7 @@ final class UnsyncedWatches {
         endCompacted(watch);
       } else {
         // End only this watch: reads for the others may succeed.
-        LOG.error("a watch failed at revision {}",
-            watch.next(),
-            e);
+        LOG.error("a watch failed at revision {}", watch.next(), e);
         watch.end(sink -> sink.onFailed(ErrorCode.INTERNAL.exception(e.toString(), e)));
       }
       return null;

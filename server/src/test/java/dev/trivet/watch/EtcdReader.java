@@ -68,7 +68,7 @@ final class EtcdReader {
     }
   }
 
-  void askProgress() {
+  void requestProgress() {
     awaitsProgress = true;
     stream.send(
         WatchRequest.newBuilder()

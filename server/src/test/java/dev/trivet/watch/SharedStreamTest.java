@@ -33,7 +33,7 @@ final class SharedStreamTest {
         switch (random.nextInt(16)) {
           case 0, 1 -> reader.watch(random);
           case 2 -> reader.cancel(random);
-          case 3 -> reader.askProgress();
+          case 3 -> reader.requestProgress();
           case 4 -> reader.setReading(random.nextInt(3) > 0);
           case 5 -> compactRarely(history, random);
           case 6, 7, 8, 9, 10 -> hub.round();

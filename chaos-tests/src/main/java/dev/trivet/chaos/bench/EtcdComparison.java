@@ -87,7 +87,7 @@ public final class EtcdComparison implements Callable<Integer> {
       names = "--work-dir",
       paramLabel = "DIR",
       description = "Where the nodes' data goes; must not exist (${DEFAULT-VALUE}).")
-  private Path folder = Path.of("beside-data");
+  private Path directory = Path.of("beside-data");
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -104,16 +104,16 @@ public final class EtcdComparison implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (Files.exists(folder)) {
-      throw new IllegalArgumentException(folder + " already exists; choose another --work-dir");
+    if (Files.exists(directory)) {
+      throw new IllegalArgumentException(directory + " already exists; choose another --work-dir");
     }
     String obstacle = Software.ETCD.obstacle();
     if (!obstacle.isEmpty()) {
       throw new IllegalStateException("there is no etcd to compare with: " + obstacle);
     }
     Comparison comparison = new Comparison();
-    try (DirectNodes etcd = DirectNodes.bare(Software.ETCD, folder.resolve("etcd"), SIZE);
-        DirectNodes ours = DirectNodes.bare(Software.TRIVET, folder.resolve("trivet"), SIZE)) {
+    try (DirectNodes etcd = DirectNodes.bare(Software.ETCD, directory.resolve("etcd"), SIZE);
+        DirectNodes ours = DirectNodes.bare(Software.TRIVET, directory.resolve("trivet"), SIZE)) {
       Map<Software, DirectNodes> both =
           new EnumMap<>(Map.of(Software.ETCD, etcd, Software.TRIVET, ours));
       for (DirectNodes nodes : both.values()) {

@@ -53,9 +53,9 @@ public final class Growth {
       System.exit(2);
     }
     int keys = Integer.parseInt(arguments[0]);
-    Path folder = Files.createDirectories(Path.of(arguments[1]));
+    Path directory = Files.createDirectories(Path.of(arguments[1]));
     List<String> broken = new ArrayList<>();
-    try (LocalCluster cluster = LocalCluster.at(folder, 3, List.of())) {
+    try (LocalCluster cluster = LocalCluster.at(directory, 3, List.of())) {
       cluster.startAll();
       cluster.awaitReady(READY);
       Growth growth = new Growth(cluster);

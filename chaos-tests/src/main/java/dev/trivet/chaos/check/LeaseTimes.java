@@ -79,8 +79,8 @@ public final class LeaseTimes {
 
     void check() {
       for (Operation<LeaseCall, LeaseResult> call : calls) {
-        if (call.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)) {
-          switch (answer) {
+        if (call.result() instanceof Result.Answered<LeaseResult>(LeaseResult response)) {
+          switch (response) {
             case LeaseResult.Gone _ -> checkGone(call);
             case LeaseResult.There _ -> checkThere(call);
             case LeaseResult.Ended _ -> checkEnded(call);
@@ -96,7 +96,7 @@ public final class LeaseTimes {
               .anyMatch(other ->
                   call(other) instanceof LeaseCall.Attach(long _, String attached)
                       && attached.equals(key)
-                      && answer(other, LeaseResult.Attached.class)
+                      && response(other, LeaseResult.Attached.class)
                       && other.endNanos() < look.beginNanos())) {
         checkNotEarly(look, "'" + key + "' is gone");
       }
@@ -116,8 +116,8 @@ public final class LeaseTimes {
         }
       }
       for (Operation<LeaseCall, LeaseResult> other : calls) {
-        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
-            && answer instanceof LeaseResult.Alive(Duration ttl)
+        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult response)
+            && response instanceof LeaseResult.Alive(Duration ttl)
             && (call(other) instanceof LeaseCall.Renew || other.endNanos() < call.beginNanos())
             && call.endNanos() < other.beginNanos() + ttl.toNanos()) {
           findings.add(
@@ -144,10 +144,10 @@ public final class LeaseTimes {
         if (other.endNanos() >= look.beginNanos()) {
           continue;
         }
-        if (call(other) instanceof LeaseCall.Revoke && answer(other, LeaseResult.Ended.class)) {
+        if (call(other) instanceof LeaseCall.Revoke && response(other, LeaseResult.Ended.class)) {
           findings.add(REVOKED, "the key is there", other, look);
         }
-        if (answer(other, LeaseResult.Gone.class)
+        if (response(other, LeaseResult.Gone.class)
             && call(other).equals(call(look))
             && wasAttachedBefore(other)) {
           findings.add(NOT_AGAIN, "the key was gone, and is there", other, look);
@@ -163,7 +163,7 @@ public final class LeaseTimes {
     private boolean wasAttachedBefore(Operation<LeaseCall, LeaseResult> look) {
       return calls.stream()
           .anyMatch(other ->
-              answer(other, LeaseResult.Attached.class) && other.endNanos() < look.beginNanos());
+              response(other, LeaseResult.Attached.class) && other.endNanos() < look.beginNanos());
     }
 
     /** The end of the longest time to live that any renewal can have given. */
@@ -173,11 +173,11 @@ public final class LeaseTimes {
       for (Operation<LeaseCall, LeaseResult> other : calls) {
         boolean isRenewal =
             call(other) instanceof LeaseCall.Renew || call(other) instanceof LeaseCall.Grant;
-        if (isRenewal && !answer(other, LeaseResult.Ended.class)) {
+        if (isRenewal && !response(other, LeaseResult.Ended.class)) {
           lastEnd = Math.max(lastEnd, other.endNanos());
         }
-        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
-            && answer instanceof LeaseResult.Alive(Duration ttl)
+        if (other.result() instanceof Result.Answered<LeaseResult>(LeaseResult response)
+            && response instanceof LeaseResult.Alive(Duration ttl)
             && ttl.compareTo(longest) > 0) {
           longest = ttl;
         }
@@ -189,10 +189,10 @@ public final class LeaseTimes {
       return operation.call();
     }
 
-    private static boolean answer(
+    private static boolean response(
         Operation<LeaseCall, LeaseResult> operation, Class<? extends LeaseResult> kind) {
-      return operation.result() instanceof Result.Answered<LeaseResult>(LeaseResult answer)
-          && kind.isInstance(answer);
+      return operation.result() instanceof Result.Answered<LeaseResult>(LeaseResult response)
+          && kind.isInstance(response);
     }
   }
 }

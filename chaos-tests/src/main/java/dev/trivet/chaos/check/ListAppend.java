@@ -49,7 +49,7 @@ public final class ListAppend {
     for (ListWork work : all) {
       work.appends()
           .forEach((list, elements) -> {
-            if (work.isAnswered() && !orders.order(list).containsAll(elements)) {
+            if (work.hasResponse() && !orders.order(list).containsAll(elements)) {
               unseen.computeIfAbsent(list, _ -> new ArrayList<>()).add(work);
             }
           });

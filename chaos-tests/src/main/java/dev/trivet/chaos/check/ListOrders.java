@@ -60,7 +60,7 @@ final class ListOrders {
       work.found().forEach((list, read) -> checkRead(work, list, read, findings));
     }
     for (ListWork work : all) {
-      if (work.isAnswered()) {
+      if (work.hasResponse()) {
         work.appends().forEach((list, elements) -> checkLasting(work, list, elements, findings));
       }
     }

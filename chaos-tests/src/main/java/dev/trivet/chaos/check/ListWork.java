@@ -61,7 +61,7 @@ record ListWork(
     return new ListWork(number, operation, appends, found, problems);
   }
 
-  boolean isAnswered() {
+  boolean hasResponse() {
     return operation.result() instanceof Result.Answered<TransactionResponse>;
   }
 

@@ -57,7 +57,7 @@ final class CommandedNode implements Node {
   @Override
   public void kill() throws IOException, InterruptedException {
     run(commands.kill());
-    if (!Waiting.comes(END, () -> !answers())) {
+    if (!Waiting.comes(END, () -> !responses())) {
       throw new IllegalStateException(name() + " still answers after its --kill-command");
     }
     isRunning = false;
@@ -76,11 +76,11 @@ final class CommandedNode implements Node {
   /** Detects a pause by the lack of a response. */
   @Override
   public Standstill standstill() {
-    boolean answers = answers();
-    return new Standstill(!answers, answers ? "it answers" : "it does not answer");
+    boolean responses = responses();
+    return new Standstill(!responses, responses ? "it answers" : "it does not answer");
   }
 
-  private boolean answers() {
+  private boolean responses() {
     return NodeStatus.at(endpoint).isPresent();
   }
 

@@ -21,7 +21,7 @@ final class EngineCalls {
 
   /** Makes a single attempt. */
   void ask(Runnable request) throws IOException {
-    var _ = answer(1, done(request));
+    var _ = response(1, done(request));
   }
 
   /**
@@ -29,7 +29,7 @@ final class EngineCalls {
    * freeze a process at every moment.
    */
   void insist(Runnable request) throws IOException {
-    var _ = answer(TRIES, done(request));
+    var _ = response(TRIES, done(request));
   }
 
   /**
@@ -39,7 +39,7 @@ final class EngineCalls {
    */
   <T> T told(Supplier<T> request) {
     try {
-      return answer(TRIES, request);
+      return response(TRIES, request);
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
@@ -52,7 +52,7 @@ final class EngineCalls {
     };
   }
 
-  private <T> T answer(int mostTries, Supplier<T> request) throws IOException {
+  private <T> T response(int mostTries, Supplier<T> request) throws IOException {
     for (int tries = 1; ; tries++) {
       try {
         return request.get();

@@ -55,7 +55,7 @@ public final class Programs {
   public static String missing(String... programs) {
     StringBuilder missing = new StringBuilder();
     for (String program : programs) {
-      if (FOLDERS.stream().noneMatch(folder -> Files.isExecutable(folder.resolve(program)))) {
+      if (FOLDERS.stream().noneMatch(directory -> Files.isExecutable(directory.resolve(program)))) {
         missing.append(missing.isEmpty() ? "not installed: " : ", ").append(program);
       }
     }

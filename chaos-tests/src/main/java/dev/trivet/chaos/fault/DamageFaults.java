@@ -109,9 +109,9 @@ final class DamageFaults {
   }
 
   /** The node is running, and may delete a file while it is examined. */
-  private static boolean isThere(Path folder, String files) {
+  private static boolean isThere(Path directory, String files) {
     try {
-      return !matching(folder, files).isEmpty();
+      return !matching(directory, files).isEmpty();
     } catch (IOException | UncheckedIOException _) {
       return false;
     }
@@ -123,12 +123,12 @@ final class DamageFaults {
     return found.isEmpty() ? Optional.empty() : Optional.of(scene.pick(found));
   }
 
-  static List<Path> matching(Path folder, String files) throws IOException {
+  static List<Path> matching(Path directory, String files) throws IOException {
     PathMatcher matcher = FileSystems.getDefault().getPathMatcher("glob:" + files);
-    try (var all = Files.walk(folder)) {
+    try (var all = Files.walk(directory)) {
       List<Path> found = new ArrayList<>();
       for (Path file : all.filter(Files::isRegularFile).sorted().toList()) {
-        if (matcher.matches(folder.relativize(file)) && Files.size(file) > 0) {
+        if (matcher.matches(directory.relativize(file)) && Files.size(file) > 0) {
           found.add(file);
         }
       }

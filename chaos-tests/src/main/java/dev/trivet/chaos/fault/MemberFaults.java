@@ -131,8 +131,8 @@ final class MemberFaults {
         () -> Members.readmit(scene, victim));
   }
 
-  private static long files(Path folder) throws IOException {
-    try (var all = Files.walk(folder)) {
+  private static long files(Path directory) throws IOException {
+    try (var all = Files.walk(directory)) {
       return all.filter(Files::isRegularFile).count();
     }
   }

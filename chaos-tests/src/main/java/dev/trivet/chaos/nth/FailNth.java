@@ -74,7 +74,7 @@ public final class FailNth implements Callable<Integer> {
       names = "--work-dir",
       paramLabel = "DIR",
       description = "Where the nodes' data goes; must not exist (${DEFAULT-VALUE}).")
-  private Path folder = Path.of("nth-data");
+  private Path directory = Path.of("nth-data");
 
   @Option(
       names = "--json",
@@ -92,8 +92,8 @@ public final class FailNth implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    if (Files.exists(folder)) {
-      throw new IllegalArgumentException(folder + " already exists; choose another --work-dir");
+    if (Files.exists(directory)) {
+      throw new IllegalArgumentException(directory + " already exists; choose another --work-dir");
     }
     Steps steps = new Steps(from, last, stride);
     List<Scenario> wanted = new ArrayList<>();
@@ -124,7 +124,7 @@ public final class FailNth implements Callable<Integer> {
     List<Loop.Result> results = new ArrayList<>();
     int next = 0;
     while (next < operations.size()) {
-      Path place = folder.resolve(scenario.word() + "-" + operations.get(next));
+      Path place = directory.resolve(scenario.word() + "-" + operations.get(next));
       try (ScenarioNodes crowd =
           ScenarioNodes.started(place, scenario.size(), scenario.entriesPerSnapshot())) {
         scenario.prepare(crowd);

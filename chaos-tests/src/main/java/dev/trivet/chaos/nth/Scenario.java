@@ -308,9 +308,9 @@ enum Scenario {
     List<LocalNode> others = crowd.nodes().stream().filter(node -> !node.equals(victim)).toList();
     try (TrivetClient client = ScenarioNodes.client(others)) {
       Thread asking = Thread.startVirtualThread(() -> ask(client.cluster(), request));
-      boolean isAnswered = false;
-      while (victim.isRunning() && !isAnswered) {
-        isAnswered = asking.join(LOOK);
+      boolean hasResponse = false;
+      while (victim.isRunning() && !hasResponse) {
+        hasResponse = asking.join(LOOK);
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -71,7 +71,7 @@ public final class Planted implements Callable<Integer> {
       names = "--work-dir",
       paramLabel = "DIR",
       description = "Where data and reports go; must not have any (${DEFAULT-VALUE}).")
-  private Path folder = Path.of("planted-data");
+  private Path directory = Path.of("planted-data");
 
   /**
    * The result of the runs for one bug.
@@ -96,7 +96,7 @@ public final class Planted implements Callable<Integer> {
     List<String> wanted = names.isEmpty() ? Plants.all().stream().map(Plant::name).toList() : names;
     // Validate all names before the first slow run.
     wanted.stream().filter(name -> !name.equals(NONE)).forEach(Plants::named);
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     List<Trial> trials = new ArrayList<>();
     for (String name : wanted) {
       trials.add(name.equals(NONE) ? runNone() : run(Plants.named(name)));
@@ -167,6 +167,6 @@ public final class Planted implements Callable<Integer> {
       throws IOException, InterruptedException {
     List<String> all = new ArrayList<>(arguments);
     all.addAll(List.of("--seed", Long.toString(runSeed), "--environment", environment));
-    return new ChaosProcess(folder.resolve(runDirectory), limit).run(all);
+    return new ChaosProcess(directory.resolve(runDirectory), limit).run(all);
   }
 }

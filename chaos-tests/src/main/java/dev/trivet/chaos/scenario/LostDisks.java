@@ -60,9 +60,9 @@ public final class LostDisks {
       System.err.println("usage: trivet chaos lost-disks ROUNDS DIR");
       System.exit(2);
     }
-    Path folder = Files.createDirectories(Path.of(arguments[1]));
+    Path directory = Files.createDirectories(Path.of(arguments[1]));
     List<String> broken;
-    try (LocalCluster cluster = LocalCluster.at(folder, 3, List.of())) {
+    try (LocalCluster cluster = LocalCluster.at(directory, 3, List.of())) {
       cluster.startAll();
       cluster.awaitReady(READY);
       try (Workload keys = new KeyWorkload(cluster.endpoints());

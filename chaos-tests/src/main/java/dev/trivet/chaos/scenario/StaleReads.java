@@ -181,11 +181,11 @@ public final class StaleReads {
     broken.add(violation);
   }
 
-  private synchronized void count(boolean isAnswered, boolean isJudged, String violation) {
+  private synchronized void count(boolean hasResponse, boolean isJudged, String violation) {
     if (isJudged) {
       judged++;
     }
-    if (isAnswered) {
+    if (hasResponse) {
       answered++;
     } else {
       rejected++;

@@ -85,18 +85,18 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
   private boolean turn(WorkloadClients.Client client) throws InterruptedException {
     long lease = ids.incrementAndGet();
     String key = "leases/" + lease;
-    if (!isAnswered(client, new LeaseCall.Grant(lease))
-        || !isAnswered(client, new LeaseCall.Attach(lease, key))) {
+    if (!hasResponse(client, new LeaseCall.Grant(lease))
+        || !hasResponse(client, new LeaseCall.Attach(lease, key))) {
       return false;
     }
     int renewals = client.random().nextInt(MOST_RENEWALS);
     for (int i = 0; i < renewals; i++) {
       Thread.sleep(client.random().nextLong(timeToLive.toMillis() / 2));
-      var _ = isAnswered(client, new LeaseCall.Renew(lease));
-      var _ = isAnswered(client, new LeaseCall.Look(lease, key));
+      var _ = hasResponse(client, new LeaseCall.Renew(lease));
+      var _ = hasResponse(client, new LeaseCall.Look(lease, key));
     }
     if (client.random().nextInt(LOOKS) == 0) {
-      var _ = isAnswered(client, new LeaseCall.Revoke(lease));
+      var _ = hasResponse(client, new LeaseCall.Revoke(lease));
     }
     for (int i = 0; i < LOOKS && stopNanos == 0; i++) {
       Thread.sleep(LOOK_MILLIS);
@@ -109,7 +109,7 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
     return true;
   }
 
-  private boolean isAnswered(WorkloadClients.Client client, LeaseCall call)
+  private boolean hasResponse(WorkloadClients.Client client, LeaseCall call)
       throws InterruptedException {
     return calls.make(client, call, () -> ask(client.connection(), call))
         instanceof Result.Answered<LeaseResult>;
@@ -117,7 +117,7 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
 
   private Result<LeaseResult> ask(TrivetClient client, LeaseCall call) throws InterruptedException {
     try {
-      return new Result.Answered<>(answer(client, call));
+      return new Result.Answered<>(response(client, call));
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode() == Status.Code.NOT_FOUND
           ? new Result.Answered<>(new LeaseResult.Ended())
@@ -129,7 +129,7 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
     }
   }
 
-  private LeaseResult answer(TrivetClient client, LeaseCall call) throws InterruptedException {
+  private LeaseResult response(TrivetClient client, LeaseCall call) throws InterruptedException {
     LeaseGrpc.LeaseBlockingStub leases =
         LeaseGrpc.newBlockingStub(client.channel())
             .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
@@ -176,11 +176,11 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
               LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
               CALL_SECONDS,
               TimeUnit.SECONDS);
-      LeaseKeepAliveResponse answer = isSent ? stream.read(CALL_SECONDS, TimeUnit.SECONDS) : null;
-      if (answer == null) {
+      LeaseKeepAliveResponse response = isSent ? stream.read(CALL_SECONDS, TimeUnit.SECONDS) : null;
+      if (response == null) {
         throw ErrorCode.OUTCOME_UNKNOWN.exception("the stream ended before its answer");
       }
-      return answer.getTTL() <= 0 ? new LeaseResult.Ended() : alive(answer.getTTL());
+      return response.getTTL() <= 0 ? new LeaseResult.Ended() : alive(response.getTTL());
     } catch (TimeoutException | StatusException e) {
       throw ErrorCode.OUTCOME_UNKNOWN.exception("no answer: " + e.getMessage(), e);
     } finally {
@@ -222,7 +222,7 @@ public final class Leases extends RecordedWorkload<LeaseCall, LeaseResult> {
   private void lookAgain(WorkloadClients.Client client, LeaseCall.Look look)
       throws InterruptedException {
     long end = System.nanoTime() + TIMEOUT.toNanos();
-    while (!isAnswered(client, look)) {
+    while (!hasResponse(client, look)) {
       if (System.nanoTime() > end) {
         throw new IllegalStateException("'" + look.key() + "' cannot be read at the end");
       }

@@ -88,8 +88,8 @@ final class WorkloadClients implements AutoCloseable {
   private void run(Client client, long pauseMillis, Turn turn) {
     try {
       while (!isStopping) {
-        boolean isAnswered = turn.take(client);
-        Thread.sleep(isAnswered ? pauseMillis : FAILURE_PAUSE_MILLIS);
+        boolean hasResponse = turn.take(client);
+        Thread.sleep(hasResponse ? pauseMillis : FAILURE_PAUSE_MILLIS);
       }
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

@@ -18,13 +18,13 @@ final class BruteForce {
 
   private static <S, C, R> boolean canPlace(
       Model<S, C, R> model, S state, List<Operation<C, R>> left) {
-    if (left.stream().noneMatch(BruteForce::isAnswered)) {
+    if (left.stream().noneMatch(BruteForce::hasResponse)) {
       return true;
     }
     for (Operation<C, R> next : left) {
       boolean isTooEarly =
           left.stream()
-              .anyMatch(other -> isAnswered(other) && other.endNanos() < next.beginNanos());
+              .anyMatch(other -> hasResponse(other) && other.endNanos() < next.beginNanos());
       if (isTooEarly) {
         continue;
       }
@@ -44,7 +44,7 @@ final class BruteForce {
     return false;
   }
 
-  private static boolean isAnswered(Operation<?, ?> operation) {
+  private static boolean hasResponse(Operation<?, ?> operation) {
     return operation.result() instanceof Result.Answered<?>;
   }
 }

@@ -67,7 +67,7 @@ public record MountState(
         settings);
   }
 
-  /** As the other, for a shared volume on any cluster. */
+  /** Like the other {@code openShared}, for a shared volume on any cluster. */
   public static MountState openShared(Cluster cluster, HolderNetwork holders, Settings settings) {
     return open(cluster, null, holders, new SyncCounts(), settings);
   }

@@ -1,6 +1,5 @@
 package dev.trivet.files;
 
-
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.threads.Threads;
 import java.time.Duration;
@@ -64,8 +63,7 @@ public final class PeriodicWriteBack implements AutoCloseable {
       writeBack.run();
     } catch (TrivetException e) {
       // The bytes are retained: the next fsync or close retries and reports the error.
-      LOG.warn("what was written some seconds ago could not be stored yet",
-          e);
+      LOG.warn("what was written some seconds ago could not be stored yet", e);
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.ErrorCode;
@@ -376,7 +375,8 @@ final class LocalMount implements ServedMount {
     TrivetException failure = writeBack();
     if (failure != null && mayWaitForRoom(failure)) {
       isWaitingForRoom = true;
-      LOG.warn("{} is unmounted, but holds its volume until there is room for what was written",
+      LOG.warn(
+          "{} is unmounted, but holds its volume until there is room for what was written",
           mountpoint);
     }
     while (failure != null && mayWaitForRoom(failure)) {
@@ -387,9 +387,7 @@ final class LocalMount implements ServedMount {
       failure = writeBack();
     }
     if (failure != null) {
-      LOG.error("not all that was written to {} could be stored",
-          mountpoint,
-          failure);
+      LOG.error("not all that was written to {} could be stored", mountpoint, failure);
     }
     hasLostWrites = failure != null || !files.lostWrites().isEmpty();
   }

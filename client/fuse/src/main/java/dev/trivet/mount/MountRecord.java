@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -37,9 +36,7 @@ final class MountRecord {
       Files.deleteIfExists(endRequest());
       Files.writeString(file, OWN_PROCESS);
     } catch (IOException e) {
-      LOG.warn("{} cannot be written: 'trivet umount' will not wait for this mount",
-          file,
-          e);
+      LOG.warn("{} cannot be written: 'trivet umount' will not wait for this mount", file, e);
     }
   }
 

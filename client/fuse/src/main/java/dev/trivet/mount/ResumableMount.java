@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.MountState;
@@ -298,9 +297,7 @@ public final class ResumableMount {
           .get(endNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
       return true;
     } catch (ExecutionException | TimeoutException e) {
-      LOG.warn("failed to commit the changes of {} before a handover",
-          place.mountpoint(),
-          e);
+      LOG.warn("failed to commit the changes of {} before a handover", place.mountpoint(), e);
       return false;
     }
   }

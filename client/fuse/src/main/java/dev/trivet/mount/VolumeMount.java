@@ -1,6 +1,5 @@
 package dev.trivet.mount;
 
-
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.metrics.MetricsPage;
@@ -53,7 +52,7 @@ public final class VolumeMount implements AutoCloseable {
   }
 
   /**
-   * As the other, for a process that mounts more than one.
+   * Like the other {@code open}, for a process that mounts more than one.
    *
    * @param budget shared by those that this JVM serves itself; a child has its own
    */
@@ -62,7 +61,10 @@ public final class VolumeMount implements AutoCloseable {
     return open(client, volume, mountpoint, holder, budget, MountOptions.DEFAULT);
   }
 
-  /** As the other, with options. The mount is always read-only for a user who may not write. */
+  /**
+   * Like the other {@code open}, with options. The mount is always read-only for a user who may not
+   * write.
+   */
   public static VolumeMount open(
       TrivetClient client,
       String volume,
@@ -72,7 +74,8 @@ public final class VolumeMount implements AutoCloseable {
       MountOptions options) {
     ProcessBuilder jvm = ChildJvm.running(MountMain.class);
     if (jvm == null) {
-      LOG.warn("this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
+      LOG.warn(
+          "this JVM serves {} itself, and can deadlock if it uses the files; a child process needs"
               + " a java command, and classes from files or jars",
           mountpoint);
       return openInProcess(client, volume, mountpoint, holder, budget, options);
@@ -99,7 +102,9 @@ public final class VolumeMount implements AutoCloseable {
         client, volume, mountpoint, holder, WriteBudget.ofHeap(), MountOptions.DEFAULT);
   }
 
-  /** As the other, with options and a budget that this JVM's mounts share. */
+  /**
+   * Like the other {@code openInProcess}, with options and a budget that this JVM's mounts share.
+   */
   public static VolumeMount openInProcess(
       TrivetClient client,
       String volume,

@@ -165,7 +165,7 @@ final class LeaseKeeper implements AutoCloseable {
       open = stream;
       entry.sentNanos = now;
       entry.sentOn = open;
-      open.unanswered.add(entry.lease.id());
+      open.pending.add(entry.lease.id());
     }
     if (useless != null) {
       clientContext.hint().forget();
@@ -185,10 +185,10 @@ final class LeaseKeeper implements AutoCloseable {
     entry.lease.lose(reason);
   }
 
-  private void answered(Stream from, LeaseKeepAliveResponse response) {
+  private void onResponse(Stream from, LeaseKeepAliveResponse response) {
     Kept entry;
     synchronized (this) {
-      from.unanswered.remove(response.getID());
+      from.pending.remove(response.getID());
       entry = kept.get(response.getID());
       if (entry == null) {
         return;
@@ -207,25 +207,25 @@ final class LeaseKeeper implements AutoCloseable {
   /**
    * Handles the end of a stream. Its renewals in flight are soon resent on another stream.
    *
-   * @param refusal why the first renewal without a response is not permitted; null if the stream
+   * @param rejection why the first renewal without a response is not permitted; null if the stream
    *     ended for another reason
    */
-  private void ended(Stream ending, @Nullable TrivetException refusal) {
-    List<Kept> unanswered;
+  private void ended(Stream ending, @Nullable TrivetException rejection) {
+    List<Kept> pending;
     Kept rejected;
     synchronized (this) {
       if (stream != ending) {
         return;
       }
       stream = null;
-      rejected = refusal == null ? null : kept.get(ending.unanswered.peek());
-      unanswered = kept.values().stream().filter(entry -> entry.sentNanos != 0).toList();
-      unanswered.forEach(entry -> entry.sentNanos = 0);
+      rejected = rejection == null ? null : kept.get(ending.pending.peek());
+      pending = kept.values().stream().filter(entry -> entry.sentNanos != 0).toList();
+      pending.forEach(entry -> entry.sentNanos = 0);
     }
-    if (refusal != null && rejected != null) {
-      lose(rejected, refusal);
+    if (rejection != null && rejected != null) {
+      lose(rejected, rejection);
     }
-    for (Kept entry : unanswered) {
+    for (Kept entry : pending) {
       Kept again = new Kept(entry.lease);
       synchronized (this) {
         // The old entry's task sees that it was replaced. Leases lost meanwhile are skipped.
@@ -246,7 +246,7 @@ final class LeaseKeeper implements AutoCloseable {
     private @Nullable ClientCallStreamObserver<LeaseKeepAliveRequest> call;
 
     /** The leases whose renewals were sent, in that order. Guarded by the keeper's lock. */
-    private final Queue<Long> unanswered = new ArrayDeque<>();
+    private final Queue<Long> pending = new ArrayDeque<>();
 
     Stream() {
       requests = LeaseGrpc.newStub(clientContext.channel()).leaseKeepAlive(this);
@@ -277,15 +277,15 @@ final class LeaseKeeper implements AutoCloseable {
 
     @Override
     public void onNext(LeaseKeepAliveResponse response) {
-      answered(this, response);
+      onResponse(this, response);
     }
 
     @Override
     public void onError(Throwable failure) {
-      ended(this, refusal(failure));
+      ended(this, rejection(failure));
     }
 
-    private static @Nullable TrivetException refusal(Throwable failure) {
+    private static @Nullable TrivetException rejection(Throwable failure) {
       if (!(failure instanceof StatusRuntimeException status)) {
         return null;
       }

@@ -43,11 +43,11 @@ final class Listing implements Iterator<KeyValue> {
     this.limit = whole.toRequest().getLimit();
     this.whole = whole;
     this.pageSize = pageSize;
-    this.page = take(ask(whole));
+    this.page = take(fetch(whole));
   }
 
   /** One page; fails with RESPONSE_TOO_LARGE only for a single key. */
-  private RangeResponse ask(Query rest) {
+  private RangeResponse fetch(Query rest) {
     while (true) {
       try {
         return read.apply(rest.page(pageSize));
@@ -61,8 +61,8 @@ final class Listing implements Iterator<KeyValue> {
   }
 
   private Iterator<KeyValue> take(RangeResponse response) {
-    long asked = whole.toRequest().getRevision();
-    revision = asked == 0 ? response.getHeader().getRevision() : asked;
+    long requested = whole.toRequest().getRevision();
+    revision = requested == 0 ? response.getHeader().getRevision() : requested;
     hasMore = response.getMore();
     return response.getKvsList().iterator();
   }
@@ -74,7 +74,7 @@ final class Listing implements Iterator<KeyValue> {
     }
     if (!page.hasNext() && hasMore) {
       long atRevision = revision;
-      page = take(ask(whole.behind(last.getKey(), atRevision)));
+      page = take(fetch(whole.behind(last.getKey(), atRevision)));
       revision = atRevision;
     }
     return page.hasNext();

@@ -169,7 +169,7 @@ public final class TrivetClient implements AutoCloseable {
   public static final class Builder {
     private final List<String> endpoints;
     private Duration deadline = DEADLINE;
-    private Login login = Login.NOBODY;
+    private Login login = Login.ANONYMOUS;
     private @Nullable Path passwordFile;
     private ClientCertificates certificates = ClientCertificates.NONE;
     private CertificateFiles certificateFiles = CertificateFiles.NONE;

@@ -121,7 +121,7 @@ public final class Watch implements AutoCloseable {
   }
 
   /** Retries with a new token, but only once until a message arrives. */
-  private void refused(TrivetException error) {
+  private void rejected(TrivetException error) {
     boolean isTriedAgain;
     synchronized (this) {
       isTriedAgain = !isRenewed && clientContext.tokens().areRefusedBy(error.code());
@@ -154,7 +154,7 @@ public final class Watch implements AutoCloseable {
     if (clientContext.tokens().areRefusedBy(error.code())) {
       // The rejection came in a message, not as the call's status, so the interceptor missed it.
       clientContext.tokens().drop();
-      refused(error);
+      rejected(error);
     } else {
       finish(error);
     }
@@ -284,7 +284,7 @@ public final class Watch implements AutoCloseable {
         // The request itself was rejected, and another node would reject it too.
         case COMPACTED, INVALID_ARGUMENT, NOT_PERMITTED, UNIMPLEMENTED -> finish(error);
         case AUTH_FAILED, PERMISSION_DENIED -> finish(error);
-        case INVALID_AUTH_TOKEN, AUTH_REVISION_OLD, USER_EMPTY -> refused(error);
+        case INVALID_AUTH_TOKEN, AUTH_REVISION_OLD, USER_EMPTY -> rejected(error);
         default -> connectLater();
       }
     }

@@ -97,7 +97,7 @@ public final class Election {
   public Watch observe(Consumer<KeyValue> listener) {
     AtomicReference<KeyValue> last = new AtomicReference<>(KeyValue.getDefaultInstance());
     RangeResponse now = Blocking.on(first());
-    now.getKvsList().forEach(leader -> tell(leader, last, listener));
+    now.getKvsList().forEach(leader -> report(leader, last, listener));
     return client.watch(
         WatchCreateRequest.newBuilder()
             .setKey(Prefixes.first(prefix()))
@@ -105,10 +105,10 @@ public final class Election {
             .setStartRevision(now.getHeader().getRevision() + 1)
             .build(),
         // If the leader cannot be read, the watch redelivers the response.
-        _ -> leader().ifPresent(leader -> tell(leader, last, listener)));
+        _ -> leader().ifPresent(leader -> report(leader, last, listener)));
   }
 
-  private static void tell(
+  private static void report(
       KeyValue leader, AtomicReference<KeyValue> last, Consumer<KeyValue> listener) {
     if (!leader.equals(last.get())) {
       listener.accept(leader);

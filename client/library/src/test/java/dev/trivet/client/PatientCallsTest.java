@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 @Tag("system")
 final class PatientCallsTest {
-  private static final String NOBODY = "127.0.0.1:1";
+  private static final String ANONYMOUS = "127.0.0.1:1";
 
   @Test
   void aReadThatANodeLeavesUnansweredIsSentAgain() throws IOException {
@@ -86,7 +86,7 @@ final class PatientCallsTest {
 
   @Test
   void addingAMemberAtAClosedPortIsNotRetriedForLong() {
-    try (TrivetClient client = connect(NOBODY, Duration.ofSeconds(1))) {
+    try (TrivetClient client = connect(ANONYMOUS, Duration.ofSeconds(1))) {
       assertCode(ErrorCode.UNREACHABLE, () -> client.cluster().add("n4"));
     }
   }

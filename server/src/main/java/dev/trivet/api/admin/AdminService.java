@@ -340,36 +340,36 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     return members(members, reports.of(members));
   }
 
-  private List<MemberStatus> members(List<Member> members, Map<Long, ObserveNodeResponse> answers) {
+  private List<MemberStatus> members(List<Member> members, Map<Long, ObserveNodeResponse> replies) {
     Member leader = log.leadership().leader();
     List<MemberStatus> all = new ArrayList<>();
     for (Member member : members) {
       MemberStatus.Builder status = describe(member, member.role().name());
       status.setIsLeader(leader != null && leader.id() == member.id());
-      ObserveNodeResponse answer = answers.get(member.id());
-      if (answer != null) {
+      ObserveNodeResponse reply = replies.get(member.id());
+      if (reply != null) {
         status
             .setIsReachable(true)
-            .setHasAutoCompaction(answer.getHasAutoCompaction())
-            .setKeyHistoryRevisions(answer.getKeyHistoryRevisions())
-            .setKeyHistoryBytes(answer.getKeyHistoryBytes())
-            .addAllDuties(answer.getDutiesList())
-            .setAppliedIndex(answer.getAppliedIndex())
-            .setMissingExtents(answer.getMissingExtents())
-            .setVersion(answer.getVersion())
-            .setDiskTotalBytes(answer.getDiskTotalBytes())
-            .setDiskFreeBytes(answer.getDiskFreeBytes())
-            .setDiskTotalInodes(answer.getDiskTotalInodes())
-            .setDiskFreeInodes(answer.getDiskFreeInodes())
-            .setSnapshotShortfallBytes(answer.getSnapshotShortfallBytes())
-            .setDiskAvailableBytes(availableBytes(answer))
-            .setLostExtents(answer.getLostExtents())
-            .setScrubLostExtents(answer.getScrubLostExtents())
-            .setScrubProblems(answer.getScrubProblems())
-            .setMaxFeatureLevel(answer.getMaxFeatureLevel())
-            .setIsPeerPortOpen(answer.getIsPeerPortOpen());
-        if (answer.hasConditions()) {
-          status.setConditions(answer.getConditions());
+            .setHasAutoCompaction(reply.getHasAutoCompaction())
+            .setKeyHistoryRevisions(reply.getKeyHistoryRevisions())
+            .setKeyHistoryBytes(reply.getKeyHistoryBytes())
+            .addAllDuties(reply.getDutiesList())
+            .setAppliedIndex(reply.getAppliedIndex())
+            .setMissingExtents(reply.getMissingExtents())
+            .setVersion(reply.getVersion())
+            .setDiskTotalBytes(reply.getDiskTotalBytes())
+            .setDiskFreeBytes(reply.getDiskFreeBytes())
+            .setDiskTotalInodes(reply.getDiskTotalInodes())
+            .setDiskFreeInodes(reply.getDiskFreeInodes())
+            .setSnapshotShortfallBytes(reply.getSnapshotShortfallBytes())
+            .setDiskAvailableBytes(availableBytes(reply))
+            .setLostExtents(reply.getLostExtents())
+            .setScrubLostExtents(reply.getScrubLostExtents())
+            .setScrubProblems(reply.getScrubProblems())
+            .setMaxFeatureLevel(reply.getMaxFeatureLevel())
+            .setIsPeerPortOpen(reply.getIsPeerPortOpen());
+        if (reply.hasConditions()) {
+          status.setConditions(reply.getConditions());
         }
       }
       all.add(status.build());

@@ -1,6 +1,5 @@
 package dev.trivet.api.admin;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
@@ -79,9 +78,7 @@ final class ExtentCensus {
       try {
         record(member, call.get().getPresentList(), holders);
       } catch (ExecutionException e) {
-        LOG.debug("{} did not report which extents it holds",
-            member.name(),
-            e);
+        LOG.debug("{} did not report which extents it holds", member.name(), e);
         silent.add(member);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

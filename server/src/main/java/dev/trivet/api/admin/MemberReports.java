@@ -1,6 +1,5 @@
 package dev.trivet.api.admin;
 
-
 import dev.trivet.extents.DiskSpace;
 import dev.trivet.layout.MemberView;
 import dev.trivet.peer.Member;

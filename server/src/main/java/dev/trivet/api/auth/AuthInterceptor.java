@@ -1,6 +1,5 @@
 package dev.trivet.api.auth;
 
-
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.grpc.CertificateName;
@@ -59,7 +58,7 @@ public final class AuthInterceptor implements ServerInterceptor {
    */
   private static final Context.Key<Caller> UNJUDGED = Context.key("unjudged caller");
 
-  /** How long a barrier counts as recent enough for {@link #maybeHearOfRules}. */
+  /** How long a barrier counts as recent enough for {@link #maybeRefreshRules}. */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(AuthInterceptor.class);
@@ -68,10 +67,10 @@ public final class AuthInterceptor implements ServerInterceptor {
   private final Store store;
   private final CommandLog log;
   private final Tokens tokens;
-  private final Caller nobody = new Caller(this, CallerCredential.NONE);
+  private final Caller anonymous = new Caller(this, CallerCredential.NONE);
 
-  /** When a barrier of {@link #maybeHearOfRules} was last passed. */
-  private volatile long heardNanos = System.nanoTime() - FRESH_NANOS;
+  /** When a barrier of {@link #maybeRefreshRules} was last passed. */
+  private volatile long refreshedNanos = System.nanoTime() - FRESH_NANOS;
 
   AuthInterceptor(Supplier<AccessRules> rules, Store store, CommandLog log, Tokens tokens) {
     this.rules = rules;
@@ -88,7 +87,7 @@ public final class AuthInterceptor implements ServerInterceptor {
   /** The caller of the current call. Must be called from the service method. */
   public Caller caller() {
     Caller known = CALLER.get();
-    return known == null ? nobody : known;
+    return known == null ? anonymous : known;
   }
 
   /**
@@ -155,7 +154,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     if (!isOn()
         && (requiredAccess == RequiredAccess.ROOT
             || requiredAccess == RequiredAccess.USER_OR_MORE)) {
-      hearOfRules();
+      refreshRules();
     }
     CallerCredential callerCredential = proof(headers, call.getAttributes());
     if (!isOn()
@@ -178,13 +177,12 @@ public final class AuthInterceptor implements ServerInterceptor {
    * or partitioned. Calls that are not authorized later need this. Without a quorum, the node uses
    * the rules that it has.
    */
-  private void hearOfRules() {
+  private void refreshRules() {
     if (log.leadership().leader() != null) {
       try {
         var _ = Calls.await(log.readBarrier());
       } catch (TrivetException e) {
-        LOG.debug("goes by the rules that are known here",
-            e);
+        LOG.debug("goes by the rules that are known here", e);
       }
     }
   }
@@ -197,22 +195,21 @@ public final class AuthInterceptor implements ServerInterceptor {
    * @throws TrivetException NO_LEADER if there is a leader and this node does not catch up with it;
    *     another node may succeed
    */
-  void maybeHearOfRules() {
+  void maybeRefreshRules() {
     if (isOn()
-        || System.nanoTime() - heardNanos < FRESH_NANOS
+        || System.nanoTime() - refreshedNanos < FRESH_NANOS
         || log.leadership().leader() == null) {
       return;
     }
     try {
       var _ = Calls.await(log.readBarrier());
       // The barrier's end, not its start: if barriers take a second, each watch would need its own.
-      heardNanos = System.nanoTime();
+      refreshedNanos = System.nanoTime();
     } catch (TrivetException e) {
       if (log.leadership().leader() != null) {
         throw ErrorCode.NO_LEADER.exception(ErrorCode.NO_LEADER.text(), e);
       }
-      LOG.debug("goes by the rules that are known here",
-          e);
+      LOG.debug("goes by the rules that are known here", e);
     }
   }
 
@@ -249,7 +246,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     switch (requiredAccess) {
       case USER, USER_OR_MORE -> caller.requireUser();
       case ROOT -> caller.requireRoot();
-      case NOTHING, JUDGED -> {}
+      case NOTHING, PER_REQUEST -> {}
     }
     return Context.current().withValue(CALLER, caller);
   }
@@ -257,7 +254,7 @@ public final class AuthInterceptor implements ServerInterceptor {
   /**
    * Checks, after the barrier, a caller that was accepted while authentication seemed to be off.
    */
-  private CompletableFuture<Long> judgedBehind(CompletableFuture<Long> barrier) {
+  private CompletableFuture<Long> authorizeAfter(CompletableFuture<Long> barrier) {
     Caller unjudged = UNJUDGED.get();
     return unjudged == null
         ? barrier
@@ -339,11 +336,11 @@ public final class AuthInterceptor implements ServerInterceptor {
   private <T> CompletableFuture<T> read(Function<Rows, T> request) {
     ReadView view = store.viewAtOnce();
     return view == null
-        ? CompletableFuture.supplyAsync(() -> answer(store.view(), request), Calls.ASIDE)
-        : CompletableFuture.completedFuture(view).thenApply(rows -> answer(rows, request));
+        ? CompletableFuture.supplyAsync(() -> response(store.view(), request), Calls.ASIDE)
+        : CompletableFuture.completedFuture(view).thenApply(rows -> response(rows, request));
   }
 
-  private static <T> T answer(ReadView view, Function<Rows, T> request) {
+  private static <T> T response(ReadView view, Function<Rows, T> request) {
     try (view) {
       return request.apply(view);
     }
@@ -415,7 +412,7 @@ public final class AuthInterceptor implements ServerInterceptor {
 
     @Override
     public CompletableFuture<Long> readBarrier() {
-      return guard.judgedBehind(target.readBarrier());
+      return guard.authorizeAfter(target.readBarrier());
     }
   }
 }

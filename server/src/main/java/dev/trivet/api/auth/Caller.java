@@ -48,27 +48,27 @@ public final class Caller {
     authInterceptor.settle(callerCredential);
   }
 
-  private interface Question {
+  private interface Check {
     @Nullable ErrorCode reject(AccessRules rules, Principal principal);
   }
 
-  private void require(Rows rows, Question question) {
+  private void require(Rows rows, Check check) {
     AccessRules rules = authInterceptor.rules();
     if (!rules.isEnabled()) {
       return;
     }
     ErrorCode rejection =
-        question.reject(rules, authInterceptor.requirePrincipal(callerCredential, rows, rules));
+        check.reject(rules, authInterceptor.requirePrincipal(callerCredential, rows, rules));
     if (rejection != null) {
       throw rejection.exception();
     }
   }
 
-  private void require(Question question) {
+  private void require(Check check) {
     if (authInterceptor.isOn()) {
       settle();
       try (ReadView view = authInterceptor.view()) {
-        require(view, question);
+        require(view, check);
       }
     }
   }
@@ -88,7 +88,7 @@ public final class Caller {
    * token. May block, even while authentication seems to be off.
    */
   public LastingAccess requireRead(ByteString key, ByteString end) {
-    authInterceptor.maybeHearOfRules();
+    authInterceptor.maybeRefreshRules();
     if (!authInterceptor.isOn()) {
       return new LastingAccess(authInterceptor::rules, "", null, key, end);
     }

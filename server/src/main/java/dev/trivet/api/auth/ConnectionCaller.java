@@ -36,7 +36,7 @@ public final class ConnectionCaller {
   public ConnectionCaller(AuthInterceptor guard, String token, Attributes connection) {
     this.guard = guard;
     this.caller = new Caller(guard, credential(token, connection));
-    guard.maybeHearOfRules();
+    guard.maybeRefreshRules();
     requireUser();
   }
 

@@ -11,22 +11,22 @@ enum RequiredAccess {
   /** The role root. */
   ROOT,
   /** Authorized by the service according to the request, or by the state machine in apply. */
-  JUDGED,
+  PER_REQUEST,
   /** Any user; the service requires more for some requests. */
   USER_OR_MORE;
 
   /** By the name of a method, or of a service when all its other methods need the same. */
   private static final Map<String, RequiredAccess> BY_NAME =
       Map.ofEntries(
-          Map.entry("etcdserverpb.KV/Range", JUDGED),
-          Map.entry("etcdserverpb.KV/RangeStream", JUDGED),
-          Map.entry("etcdserverpb.KV/Put", JUDGED),
-          Map.entry("etcdserverpb.KV/DeleteRange", JUDGED),
-          Map.entry("etcdserverpb.KV/Txn", JUDGED),
-          Map.entry("etcdserverpb.Watch/Watch", JUDGED),
+          Map.entry("etcdserverpb.KV/Range", PER_REQUEST),
+          Map.entry("etcdserverpb.KV/RangeStream", PER_REQUEST),
+          Map.entry("etcdserverpb.KV/Put", PER_REQUEST),
+          Map.entry("etcdserverpb.KV/DeleteRange", PER_REQUEST),
+          Map.entry("etcdserverpb.KV/Txn", PER_REQUEST),
+          Map.entry("etcdserverpb.Watch/Watch", PER_REQUEST),
           Map.entry("etcdserverpb.Lease/LeaseGrant", USER),
-          Map.entry("etcdserverpb.Lease/LeaseRevoke", JUDGED),
-          Map.entry("etcdserverpb.Lease/LeaseKeepAlive", JUDGED),
+          Map.entry("etcdserverpb.Lease/LeaseRevoke", PER_REQUEST),
+          Map.entry("etcdserverpb.Lease/LeaseKeepAlive", PER_REQUEST),
           Map.entry("etcdserverpb.Lease/LeaseTimeToLive", USER),
           Map.entry("etcdserverpb.Lease/LeaseLeases", USER),
           // Clients such as Patroni list the members before they authenticate.
@@ -36,11 +36,11 @@ enum RequiredAccess {
           Map.entry("etcdserverpb.Maintenance/Alarm", USER_OR_MORE),
           Map.entry("etcdserverpb.Auth/Authenticate", NOTHING),
           Map.entry("etcdserverpb.Auth/AuthStatus", NOTHING),
-          Map.entry("etcdserverpb.Auth/UserGet", JUDGED),
-          Map.entry("etcdserverpb.Auth/RoleGet", JUDGED),
+          Map.entry("etcdserverpb.Auth/UserGet", PER_REQUEST),
+          Map.entry("etcdserverpb.Auth/RoleGet", PER_REQUEST),
           // These only call KV and Lease, as the caller.
-          Map.entry("v3lockpb.Lock", JUDGED),
-          Map.entry("v3electionpb.Election", JUDGED),
+          Map.entry("v3lockpb.Lock", PER_REQUEST),
+          Map.entry("v3electionpb.Election", PER_REQUEST),
           // The state and the services also check the caller's access to the bucket or volume.
           Map.entry("trivet.v1.Blobs", USER),
           Map.entry("trivet.v1.Objects", USER),
@@ -59,16 +59,16 @@ enum RequiredAccess {
           Map.entry("trivet.services.v1.Services/ExchangeSilences", USER),
           Map.entry("trivet.services.v1.Services/ListFootprints", USER),
           Map.entry("trivet.monitor.v1.Monitor", USER_OR_MORE),
-          Map.entry("trivet.console.v1.Console/GetOverview", JUDGED),
+          Map.entry("trivet.console.v1.Console/GetOverview", PER_REQUEST),
           Map.entry("trivet.console.v1.Console/PresignUrl", USER),
           Map.entry("trivet.console.v1.Console/Logout", NOTHING),
           Map.entry("trivet.console.v1.BucketSettings", USER),
           Map.entry("trivet.v1.Settings/GetSettings", USER),
-          Map.entry("trivet.v1.StorageAccess/GetRole", JUDGED),
+          Map.entry("trivet.v1.StorageAccess/GetRole", PER_REQUEST),
           // Requires root, except for the last step, which may be retried and enables
           // authentication.
-          Map.entry("trivet.v1.Admin/Restore", JUDGED),
-          Map.entry("trivet.backup.v1.Backups/Restore", JUDGED),
+          Map.entry("trivet.v1.Admin/Restore", PER_REQUEST),
+          Map.entry("trivet.backup.v1.Backups/Restore", PER_REQUEST),
           Map.entry("grpc.health.v1.Health", NOTHING));
 
   /**

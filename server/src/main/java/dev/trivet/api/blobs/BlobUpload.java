@@ -82,7 +82,7 @@ final class BlobUpload extends ContentReceiver<PutBlobRequest, PutBlobResponse> 
             .setIsInline(true);
     Outcome malformed = ObjectValidation.rejectForm(commit(empty).build());
     if (malformed != null) {
-      throw Statuses.ofRefusal(malformed.getRefusal());
+      throw Statuses.ofRejection(malformed.getRefusal());
     }
     try (ReadView view = objects.view()) {
       objects.reader(view, caller).checkPut(asPut(), sizeBytes);

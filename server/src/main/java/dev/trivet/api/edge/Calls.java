@@ -91,7 +91,7 @@ public final class Calls {
   public static Outcome accepted(Committed committed) {
     Outcome outcome = committed.outcome();
     if (outcome.hasRefusal()) {
-      throw Statuses.ofRefusal(outcome.getRefusal());
+      throw Statuses.ofRejection(outcome.getRefusal());
     }
     return outcome;
   }
@@ -141,11 +141,11 @@ public final class Calls {
    */
   public static <T, A> void answer(
       StreamObserver<A> observer, CompletableFuture<T> future, Function<? super T, A> answer) {
-    answerWhenDone(observer, limited(future), answer);
+    respondWhenDone(observer, limited(future), answer);
   }
 
   /** Responds without a timeout, for work that ends by itself when the caller disconnects. */
-  public static <T, A> void answerWhenDone(
+  public static <T, A> void respondWhenDone(
       StreamObserver<A> observer, CompletableFuture<T> future, Function<? super T, A> answer) {
     var _ =
         future.whenComplete((value, failure) ->

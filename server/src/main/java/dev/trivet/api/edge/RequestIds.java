@@ -103,19 +103,19 @@ public final class RequestIds implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     if (sent.length > 0 && !NUMBERED.contains(call.getMethodDescriptor().getFullMethodName())) {
-      return refused(call, ErrorCode.INVALID_ARGUMENT.exception(NO_ID));
+      return rejected(call, ErrorCode.INVALID_ARGUMENT.exception(NO_ID));
     }
     RequestId id;
     try {
       id = RequestId.parseFrom(sent);
     } catch (InvalidProtocolBufferException e) {
-      return refused(call, ErrorCode.INVALID_ARGUMENT.exception(NO_ID, e));
+      return rejected(call, ErrorCode.INVALID_ARGUMENT.exception(NO_ID, e));
     }
     return Contexts.interceptCall(
         Context.current().withValue(ID, id), new Promising<>(call), headers, next);
   }
 
-  private static <Q, A> ServerCall.Listener<Q> refused(
+  private static <Q, A> ServerCall.Listener<Q> rejected(
       ServerCall<Q, A> call, TrivetException rejection) {
     Statuses.close(call, rejection);
     return new ServerCall.Listener<>() {};

@@ -61,12 +61,10 @@ public final class Statuses {
   }
 
   /** The status for a rejection by the state machine. */
-  public static StatusRuntimeException ofRefusal(Refusal rejection) {
+  public static StatusRuntimeException ofRejection(Refusal rejection) {
     ErrorCode code = rowNamed(rejection.getCode());
     if (code == null) {
-      LOG.error("a rejection has the unknown error code '{}': {}",
-          rejection.getCode(),
-          rejection);
+      LOG.error("a rejection has the unknown error code '{}': {}", rejection.getCode(), rejection);
       return build(ErrorCode.INTERNAL, ErrorCode.INTERNAL.text());
     }
     return build(code, rejection.getMessage());
@@ -103,8 +101,7 @@ public final class Statuses {
       return ErrorCode.OUTCOME_UNKNOWN.exception(
           "this node cannot read its store; use another node", cause);
     }
-    LOG.error("No row of ErrorCode for what was thrown",
-        thrown);
+    LOG.error("No row of ErrorCode for what was thrown", thrown);
     return ErrorCode.INTERNAL.exception(ErrorCode.INTERNAL.text(), thrown);
   }
 

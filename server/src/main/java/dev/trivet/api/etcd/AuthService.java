@@ -123,17 +123,17 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
-    Function<ResponseHeader, AuthUserAddResponse> answer =
+    Function<ResponseHeader, AuthUserAddResponse> response =
         header -> AuthUserAddResponse.newBuilder().setHeader(header).build();
     AddUser.Builder user = AddUser.newBuilder().setName(request.getName());
     if (request.getOptions().getNoPassword()) {
-      change(observer, Command.newBuilder().setAddUser(user), answer);
+      change(observer, Command.newBuilder().setAddUser(user), response);
     } else {
       change(
           observer,
           newPassword(request)
               .thenApply(hashed -> Command.newBuilder().setAddUser(user.setPassword(hashed))),
-          answer);
+          response);
     }
   }
 
@@ -295,20 +295,20 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   private <A> void change(
-      StreamObserver<A> observer, Command.Builder command, Function<ResponseHeader, A> answer) {
-    change(observer, CompletableFuture.completedFuture(command), answer);
+      StreamObserver<A> observer, Command.Builder command, Function<ResponseHeader, A> response) {
+    change(observer, CompletableFuture.completedFuture(command), response);
   }
 
   private <A> void change(
       StreamObserver<A> observer,
       CompletableFuture<Command.Builder> command,
-      Function<ResponseHeader, A> answer) {
+      Function<ResponseHeader, A> response) {
     Calls.answer(
         observer,
         () -> {
           AuthResult done =
               Calls.accepted(Calls.await(log.propose(Calls.await(command).build()))).getAuth();
-          return answer.apply(headers.of(done.getRevision()));
+          return response.apply(headers.of(done.getRevision()));
         });
   }
 

@@ -63,7 +63,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     });
     call.setOnCloseHandler(() -> requirement.forget(end));
     requirement.remember(end);
-    call.setOnReadyHandler(stream::askForOwed);
+    call.setOnReadyHandler(stream::requestOwed);
     call.disableAutoRequest();
     call.request(MAX_UNDER_WAY);
     return stream;
@@ -75,10 +75,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     synchronized (lock) {
       underWay.add(renewal);
     }
-    var _ = renewal.whenComplete((_, _) -> answerDone());
+    var _ = renewal.whenComplete((_, _) -> respondDone());
   }
 
-  private void answerDone() {
+  private void respondDone() {
     synchronized (lock) {
       while (!isOver && !underWay.isEmpty() && underWay.element().isDone()) {
         CompletableFuture<LeaseKeepAliveResponse> renewal = underWay.remove();
@@ -90,12 +90,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         observer.onNext(renewal.resultNow());
         owed++;
       }
-      askForOwed();
+      requestOwed();
       completeAfterLast();
     }
   }
 
-  private void askForOwed() {
+  private void requestOwed() {
     synchronized (lock) {
       if (!isOver && !isLast && owed > 0 && observer.isReady()) {
         observer.request(owed);

@@ -91,7 +91,7 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-    if (!isRefused(request, KeyRequests::check, observer)) {
+    if (!isRejected(request, KeyRequests::check, observer)) {
       Caller caller = authInterceptor.caller();
       Context call = Context.current();
       read(
@@ -115,7 +115,7 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
    */
   @Override
   public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> observer) {
-    if (isRefused(request, KeyRequests::check, observer)) {
+    if (isRejected(request, KeyRequests::check, observer)) {
       return;
     }
     Caller caller = authInterceptor.caller();
@@ -167,7 +167,7 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-    if (isRefused(request, this::checkTxn, observer)) {
+    if (isRejected(request, this::checkTxn, observer)) {
       return;
     }
     if (ReadTransaction.isReadOnly(request)) {
@@ -269,7 +269,7 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
             });
   }
 
-  private <Q extends MessageLite, A> boolean isRefused(
+  private <Q extends MessageLite, A> boolean isRejected(
       Q request, Consumer<Q> form, StreamObserver<A> observer) {
     try {
       check(request, form);

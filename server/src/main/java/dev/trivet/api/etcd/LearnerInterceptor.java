@@ -75,7 +75,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
   /** Passes serializable range requests and rejects linearizable ones. */
   private static final class StaleReads<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
-    private boolean isRefused;
+    private boolean isRejected;
 
     StaleReads(ServerCall<Q, ?> call, ServerCall.Listener<Q> target) {
       super(target);
@@ -84,8 +84,8 @@ public final class LearnerInterceptor implements ServerInterceptor {
 
     @Override
     public void onMessage(Q message) {
-      isRefused = message instanceof RangeRequest range && !range.getSerializable();
-      if (isRefused) {
+      isRejected = message instanceof RangeRequest range && !range.getSerializable();
+      if (isRejected) {
         reject(call);
       } else {
         super.onMessage(message);
@@ -94,7 +94,7 @@ public final class LearnerInterceptor implements ServerInterceptor {
 
     @Override
     public void onHalfClose() {
-      if (!isRefused) {
+      if (!isRejected) {
         super.onHalfClose();
       }
     }

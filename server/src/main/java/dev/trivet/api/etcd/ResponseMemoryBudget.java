@@ -57,18 +57,18 @@ final class ResponseMemoryBudget {
    *     the budget for too long
    */
   <A> void answer(StreamObserver<A> observer, Context call, LongFunction<A> work) {
-    if (isAnswered(observer, SMALL_BYTES, work)) {
+    if (hasResponse(observer, SMALL_BYTES, work)) {
       return;
     }
     long bytes = SMALL_BYTES;
-    boolean isAnswered = false;
-    while (!isAnswered && !call.isCancelled()) {
+    boolean hasResponse = false;
+    while (!hasResponse && !call.isCancelled()) {
       bytes = Math.min(bytes * GROWTH, allBytes);
       int taken = Math.toIntExact(bytes);
       Calls.acquire(free, taken);
       try {
-        isAnswered = isAnswered(observer, bytes, work);
-        if (isAnswered) {
+        hasResponse = hasResponse(observer, bytes, work);
+        if (hasResponse) {
           awaitEnd(call);
         }
       } finally {
@@ -77,7 +77,7 @@ final class ResponseMemoryBudget {
     }
   }
 
-  private <A> boolean isAnswered(StreamObserver<A> observer, long bytes, LongFunction<A> work) {
+  private <A> boolean hasResponse(StreamObserver<A> observer, long bytes, LongFunction<A> work) {
     A answer;
     try {
       answer = work.apply(bytes);

@@ -1,6 +1,5 @@
 package dev.trivet.api.etcd;
 
-
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.ReplyStream;
 import dev.trivet.errors.ErrorCode;
@@ -78,8 +77,7 @@ public final class Snapshots {
       if (isLed || (e.code() != ErrorCode.NO_LEADER && e.code() != ErrorCode.OUTCOME_UNKNOWN)) {
         throw e;
       }
-      LOG.warn("no quorum; serving a snapshot of this node's local state: {}",
-          e.toString());
+      LOG.warn("no quorum; serving a snapshot of this node's local state: {}", e.toString());
     }
   }
 

@@ -44,8 +44,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
   private final Set<WatchStream> streams = ConcurrentHashMap.newKeySet();
   private final Duty duty =
       Duty.named("watch-ticks", Schedule.timeCritical(TICK))
-          .logging(
-              DutyEvents.failingAs(getMarker("WatchService.progress-failed")))
+          .logging(DutyEvents.failingAs(getMarker("WatchService.progress-failed")))
           .running(this::tick);
 
   /**
@@ -104,7 +103,7 @@ public final class WatchService extends WatchGrpc.WatchImplBase implements AutoC
       long revision = source.currentRevision();
       for (WatchStream stream : streams) {
         stream.checkAccess();
-        stream.tellProgress(revision);
+        stream.reportProgress(revision);
         stream.notifyIdle(revision, now, idle.toNanos());
       }
     }

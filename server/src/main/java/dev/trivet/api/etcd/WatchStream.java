@@ -97,7 +97,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> askProgress();
+      case PROGRESS_REQUEST -> requestProgress();
       // etcd also ignores unknown requests.
       case REQUESTUNION_NOT_SET -> {}
     }
@@ -232,11 +232,11 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return watches.remove(id);
   }
 
-  private void askProgress() {
+  private void requestProgress() {
     long revision = source.currentRevision();
     synchronized (this) {
       wantedProgress = Math.max(wantedProgress, revision);
-      tellProgress(revision);
+      reportProgress(revision);
     }
   }
 
@@ -246,7 +246,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
    *
    * @param currentRevision the store's revision, read before this call
    */
-  synchronized void tellProgress(long currentRevision) {
+  synchronized void reportProgress(long currentRevision) {
     if (wantedProgress == 0) {
       return;
     }
@@ -272,10 +272,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     for (Watching each : watches.values()) {
       if (each.wantsProgress
           && currentRevision >= each.firstRevision - 1
-          && nowNanos - each.heardNanos >= idleNanos
+          && nowNanos - each.receivedNanos >= idleNanos
           && each.deliveredRevision() >= each.sentRevision
           && each.isReady()) {
-        each.heardNanos = nowNanos;
+        each.receivedNanos = nowNanos;
         long reached = Math.min(each.deliveredRevision(), currentRevision);
         long revision = Math.max(reached, each.sentRevision);
         sentRevision = Math.max(sentRevision, revision);
@@ -352,7 +352,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     private final boolean isFragmenting;
     private final boolean wantsProgress;
     private @Nullable Watch watch;
-    private long heardNanos = System.nanoTime();
+    private long receivedNanos = System.nanoTime();
     private long sentRevision;
 
     Watching(long id, WatchCreateRequest request, long firstRevision, LastingAccess access) {
@@ -379,7 +379,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       synchronized (WatchStream.this) {
         hasLostAccess |= access.hasEnded();
         if (watches.get(id) == this && !hasLostAccess) {
-          heardNanos = System.nanoTime();
+          receivedNanos = System.nanoTime();
           sentRevision = revisions.getLast().revision();
           WatchStream.this.sentRevision = Math.max(WatchStream.this.sentRevision, sentRevision);
           if (!order.isOpenToAll() || !shared.offer(id, revisions)) {

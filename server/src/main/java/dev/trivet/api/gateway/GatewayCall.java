@@ -49,7 +49,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   private volatile boolean isReadinessAwaited;
 
   /** Whether the response has ended. Confined to {@code outbound}. */
-  private boolean isAnswered;
+  private boolean hasResponse;
 
   /** Confined to {@code inbound}, like all fields below. */
   private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};
@@ -119,7 +119,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     inbound(() -> {
       isReading = false;
       addPiece.run();
-      hear();
+      deliver();
     });
   }
 
@@ -127,7 +127,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   public void onBodyEnd() {
     inbound(() -> {
       isBodyOver = true;
-      hear();
+      deliver();
     });
   }
 
@@ -137,12 +137,12 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
     if (!getMethodDescriptor().getType().clientSendsOneMessage()) {
       inbound(() -> {
         wanted += messages;
-        hear();
+        deliver();
       });
     }
   }
 
-  private void hear() {
+  private void deliver() {
     while (wanted > 0 && !isOver.get()) {
       Q request = nextRequest();
       if (request != null) {
@@ -171,10 +171,10 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
 
   @Override
   public void onWritable() {
-    tellReadiness();
+    reportReadiness();
   }
 
-  private void tellReadiness() {
+  private void reportReadiness() {
     if (isReadinessAwaited && isReadyNow()) {
       isReadinessAwaited = false;
       inbound(() -> listener.onReady());
@@ -243,7 +243,7 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
         made.countDown();
       }
       unsentBytes.addAndGet(-bytes);
-      tellReadiness();
+      reportReadiness();
     });
     if (Thread.currentThread().isVirtual()
         && getMethodDescriptor().getType().serverSendsOneMessage()) {
@@ -274,8 +274,8 @@ final class GatewayCall<Q extends Message, A> extends ServerCall<Q, A> implement
   }
 
   private void endResponse(Status status, Metadata trailers) {
-    if (!isAnswered) {
-      isAnswered = true;
+    if (!hasResponse) {
+      hasResponse = true;
       reply.close(httpResponseStream, status, trailers);
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.api.monitor;
 
-
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.edge.Calls;

@@ -1,6 +1,5 @@
 package dev.trivet.api.scrub;
 
-
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -132,7 +131,8 @@ public final class LocalScrub extends NodeScrubGrpc.NodeScrubImplBase implements
               .setState(ScrubReport.State.FINISHED)
               .setFinishedMillis(clock.millis())
               .build();
-      LOG.info("the scrub finished: {} extents checked, {} repaired, {} missing, {} metadata problems",
+      LOG.info(
+          "the scrub finished: {} extents checked, {} repaired, {} missing, {} metadata problems",
           result.getCheckedExtents(),
           result.getRepairedExtents(),
           result.getMissingExtents(),

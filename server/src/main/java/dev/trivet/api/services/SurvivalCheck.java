@@ -45,7 +45,7 @@ public final class SurvivalCheck {
   }
 
   /**
-   * Judges the stored reports.
+   * Evaluates the stored reports.
    *
    * @param current the only swarm to check, in place of those that the managers have reported
    */

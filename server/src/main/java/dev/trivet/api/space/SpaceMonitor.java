@@ -1,6 +1,5 @@
 package dev.trivet.api.space;
 
-
 import dev.trivet.api.edge.Calls;
 import dev.trivet.duties.Failures;
 import dev.trivet.errors.ErrorCode;
@@ -84,8 +83,7 @@ public final class SpaceMonitor {
     try {
       poll.get(POLL_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("continuing with the previous measurement of disk space",
-          e);
+      LOG.debug("continuing with the previous measurement of disk space", e);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
@@ -176,8 +174,7 @@ public final class SpaceMonitor {
         usages = others.get().stream().map(SpaceMonitor::usage).toList();
       }
     } catch (RuntimeException e) {
-      LOG.debug("the cluster's disk space could not be measured",
-          e);
+      LOG.debug("the cluster's disk space could not be measured", e);
     }
     last = new Poll(usages, ownFreeBytes, System.nanoTime());
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to the connection's thread, except for the listener's methods.
  */
 final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
-  /** After this long without news, the mount gets an empty feed. */
+  /** After this long without changes, the mount gets an empty feed. */
   static final Duration HEARTBEAT = Duration.ofSeconds(1);
 
   private final MountFeeds feeds;
@@ -29,7 +29,7 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
   /** What the mount has been sent, as the poll that it would make next. */
   private final FollowChangesRequest.Builder known;
 
-  private final AtomicBoolean mayHaveNews = new AtomicBoolean(true);
+  private final AtomicBoolean mayHaveChanges = new AtomicBoolean(true);
 
   /** Set before the acknowledgements are read, so that none is missed. */
   private volatile boolean awaitsAcknowledgements;
@@ -68,7 +68,7 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
 
   @Override
   public void changed() {
-    mayHaveNews.set(true);
+    mayHaveChanges.set(true);
     wakeUp.run();
   }
 
@@ -93,17 +93,17 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
   void beforeOwnChange(long position) {
     if (delivered < position - 1) {
       needed = Math.max(needed, position - 1);
-      mayHaveNews.set(true);
+      mayHaveChanges.set(true);
     }
     delivered = Math.max(delivered, position);
   }
 
   /** How long {@link #next} will have nothing, unless the connection is woken. */
   long idleNanos() {
-    if (barrier != null && !barrier.isDone() && (session == null || !mayHaveNews.get())) {
+    if (barrier != null && !barrier.isDone() && (session == null || !mayHaveChanges.get())) {
       return HEARTBEAT.toNanos();
     }
-    return mayHaveNews.get() ? 0 : sentNanos + HEARTBEAT.toNanos() - System.nanoTime();
+    return mayHaveChanges.get() ? 0 : sentNanos + HEARTBEAT.toNanos() - System.nanoTime();
   }
 
   /**
@@ -126,7 +126,7 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
     if (session == null && barrier != null) {
       return null;
     }
-    return mayHaveNews.getAndSet(false) || isDue
+    return mayHaveChanges.getAndSet(false) || isDue
         ? read(session == null ? start() : session, isDue)
         : null;
   }
@@ -150,7 +150,7 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
       if (isDue
           || !known.hasKnown()
           || (needed > known.getAfter() && mounts.getPosition() > known.getAfter())
-          || feeds.hasNews(view, current, mounts, known)) {
+          || feeds.hasChanges(view, current, mounts, known)) {
         // This also keeps the mount among those that follow the feed here.
         feeds.acknowledge(current, known.getAcknowledged());
         feed =
@@ -182,7 +182,7 @@ final class FeedSubscription implements MountSignals.Listener, AutoCloseable {
     delivered = Math.max(delivered, end);
     sentNanos = System.nanoTime();
     if (end < feed.getPosition()) {
-      mayHaveNews.set(true);
+      mayHaveChanges.set(true);
     }
   }
 

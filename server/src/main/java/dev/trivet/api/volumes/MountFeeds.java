@@ -84,7 +84,7 @@ final class MountFeeds {
   }
 
   /** Whether a mount that knows what its request says should get a feed now. */
-  boolean hasNews(
+  boolean hasChanges(
       Rows rows, SessionRecord session, VolumeMounts mounts, FollowChangesRequestOrBuilder known) {
     return hasDueChanges(mounts, known)
         || (known.hasKnownLockTurns() && known.getKnownLockTurns() != turnsOf(session))

@@ -59,7 +59,7 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   }
 
   private ChangeFeed follow(FollowChangesRequest request) {
-    if (!request.hasKnown() || !awaitNews(request)) {
+    if (!request.hasKnown() || !awaitChanges(request)) {
       // The barrier also makes a partitioned node fail, so that the mount tries another.
       Calls.await(log.readBarrier());
     }
@@ -74,7 +74,7 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
   }
 
   /** Returns false if there were none in time. */
-  private boolean awaitNews(FollowChangesRequest request) {
+  private boolean awaitChanges(FollowChangesRequest request) {
     awaitApplied(request.getKnownIndex());
     SessionRecord session;
     try (ReadView view = store.view()) {
@@ -87,7 +87,7 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
     long end = System.nanoTime() + LONGEST_POLL.toNanos();
     while (true) {
       MountSignals.Signal signal = signals.next(volume);
-      if (hasNews(request)) {
+      if (hasChanges(request)) {
         return true;
       }
       if (!await(signal, end)) {
@@ -105,12 +105,12 @@ public final class SharedMountsService extends SharedMountsGrpc.SharedMountsImpl
     }
   }
 
-  private boolean hasNews(FollowChangesRequest request) {
+  private boolean hasChanges(FollowChangesRequest request) {
     try (ReadView view = store.view()) {
       SessionRecord session = VolumeQueries.requireSession(view, request.getSessionId());
       ChangeFeeds.requireShared(session);
       VolumeMounts mounts = ChangeFeeds.mounts(view, session.getVolumeId());
-      return feeds.hasNews(view, session, mounts, request);
+      return feeds.hasChanges(view, session, mounts, request);
     }
   }
 

@@ -452,17 +452,17 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
   }
 
   private <A> void propose(
-      StreamObserver<A> observer, Command.Builder command, Function<Outcome, A> answer) {
-    commit(observer, command, (outcome, _) -> answer.apply(outcome));
+      StreamObserver<A> observer, Command.Builder command, Function<Outcome, A> reply) {
+    commit(observer, command, (outcome, _) -> reply.apply(outcome));
   }
 
   /** Like {@link #propose}, for responses that report the log index. */
   private <A> void commit(
-      StreamObserver<A> observer, Command.Builder command, BiFunction<Outcome, Long, A> answer) {
+      StreamObserver<A> observer, Command.Builder command, BiFunction<Outcome, Long, A> reply) {
     Calls.answer(
         observer,
         gate.proposeForCall(command),
-        committed -> answer.apply(Calls.accepted(committed), committed.index()));
+        committed -> reply.apply(Calls.accepted(committed), committed.index()));
   }
 
   private <A> void read(StreamObserver<A> observer, Function<ReadView, A> query) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to one thread.
  */
 final class AlertFilter {
-  /** Further findings of one kind are no news. */
+  /** Further findings of one kind raise no alert. */
   private static final int MAX_OF_A_KIND = 5;
 
   /** A message that is due, and what the receiver knows once it has arrived. */
@@ -99,7 +99,7 @@ final class AlertFilter {
     return problems;
   }
 
-  /** The subject makes it news that one member is down when another has just returned. */
+  /** The subject raises an alert for a member that is down when another has just returned. */
   private static void add(Set<ReportedProblem> problems, ReportedProblem problem, String subject) {
     int alike =
         (int)

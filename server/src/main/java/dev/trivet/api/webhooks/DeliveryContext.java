@@ -1,6 +1,5 @@
 package dev.trivet.api.webhooks;
 
-
 import dev.trivet.api.edge.Calls;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.log.Command;
@@ -71,9 +70,7 @@ record DeliveryContext(
   /** Commits progress, or throws. */
   void record(WebhookRecord webhook, WebhookProgress.Builder progress) {
     if (!progress.getError().isEmpty() && webhook.getError().isEmpty()) {
-      LOG.warn("failed to call webhook {}: {}",
-          webhook.getName(),
-          progress.getError());
+      LOG.warn("failed to call webhook {}: {}", webhook.getName(), progress.getError());
     }
     WebhookCommand.Builder command =
         WebhookCommand.newBuilder()

@@ -1,6 +1,5 @@
 package dev.trivet.extents.moves;
 
-
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.Outage;
@@ -266,7 +265,8 @@ final class PartitionFiller {
           log.propose(fill.partition.finishMove(placement.network().self().id()))
               .get(PROPOSAL_SECONDS, TimeUnit.SECONDS);
     } else if (failure != null && outage.failed(codeOf(failure))) {
-      LOG.info("failed to copy all of partition {}, and will retry: {}",
+      LOG.info(
+          "failed to copy all of partition {}, and will retry: {}",
           fill.partition.number(),
           failure.toString());
     }

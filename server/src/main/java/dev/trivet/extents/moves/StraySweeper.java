@@ -1,6 +1,5 @@
 package dev.trivet.extents.moves;
 
-
 import dev.trivet.duties.Progress;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.extents.LocalExtents;
@@ -161,9 +160,7 @@ final class StraySweeper {
     try {
       var _ = local.deleteUnlessHeld(id);
     } catch (TrivetException e) {
-      LOG.warn("failed to unlink extent {}, which has moved away: {}",
-          id,
-          e.getMessage());
+      LOG.warn("failed to unlink extent {}, which has moved away: {}", id, e.getMessage());
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-
 import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
@@ -98,9 +97,7 @@ public final class Bootstrap {
         if (found != null) {
           file.write(found);
           identity = found;
-          LOG.info("{} belongs to cluster {}",
-              found.self().name(),
-              found.clusterId());
+          LOG.info("{} belongs to cluster {}", found.self().name(), found.clusterId());
           return found;
         }
         Thread.sleep(ROUND_MILLIS);
@@ -109,7 +106,7 @@ public final class Bootstrap {
   }
 
   private @Nullable Identity decide(
-      Map<InitialMember, IntroduceResponse> responses, int needed, String refusal) {
+      Map<InitialMember, IntroduceResponse> responses, int needed, String rejection) {
     Member self = identity.self();
     String cluster = "";
     for (IntroduceResponse response : responses.values()) {
@@ -148,7 +145,8 @@ public final class Bootstrap {
     if (responses.size() < needed) {
       say(
           "is waiting for the other initial members: %d of %d respond%s"
-              .formatted(responses.size(), needed, refusal.isEmpty() ? "" : ", and " + refusal));
+              .formatted(
+                  responses.size(), needed, rejection.isEmpty() ? "" : ", and " + rejection));
       return null;
     }
     String first =

@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
@@ -40,7 +39,7 @@ final class Discovery implements AutoCloseable {
 
   /**
    * The responses of the nodes that are up. The members that those name are asked too, because the
-   * leader must hear of a node that wants to join, and may have been added after its list was
+   * leader must learn of a node that wants to join, and may have been added after its list was
    * written.
    */
   Map<InitialMember, IntroduceResponse> ask(List<InitialMember> others)
@@ -87,9 +86,7 @@ final class Discovery implements AutoCloseable {
       try {
         responses.put(other, calls.get(i).get());
       } catch (ExecutionException e) {
-        LOG.debug("{} does not respond yet",
-            other.name(),
-            e);
+        LOG.debug("{} does not respond yet", other.name(), e);
         TrivetException there = PeerErrors.thrownThere(e);
         if (there != null) {
           refusal = other.name() + " rejects this node: " + there.getMessage();

@@ -1,6 +1,5 @@
 package dev.trivet.node.bootstrap;
 
-
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;

@@ -104,9 +104,7 @@ public final class GenerationExchange extends GenerationsGrpc.GenerationsImplBas
       GenerationReport report = response.get();
       return generations.receive(report) && report.getSender().equals(member.incarnation());
     } catch (ExecutionException e) {
-      LOG.debug("{} reported no generation",
-          member.name(),
-          e);
+      LOG.debug("{} reported no generation", member.name(), e);
       return false;
     }
   }

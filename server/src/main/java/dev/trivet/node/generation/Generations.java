@@ -1,6 +1,5 @@
 package dev.trivet.node.generation;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;

@@ -1,6 +1,5 @@
 package dev.trivet.peer.frames;
 
-
 import dev.trivet.common.Libc;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.frames.Transport;

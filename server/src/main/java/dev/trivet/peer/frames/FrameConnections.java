@@ -1,6 +1,5 @@
 package dev.trivet.peer.frames;
 
-
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

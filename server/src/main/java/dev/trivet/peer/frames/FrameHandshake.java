@@ -80,7 +80,8 @@ final class FrameHandshake extends ByteToMessageDecoder {
   /** Sends an error and closes the connection. Thread-safe. */
   static void reject(ChannelHandlerContext context, TrivetException error) {
     if (!context.executor().inEventLoop()) {
-      // With two tasks, the event loop could answer another frame before it closes the connection.
+      // With two tasks, the event loop could respond to another frame before it closes the
+      // connection.
       try {
         context.executor().execute(() -> reject(context, error));
       } catch (RejectedExecutionException _) {

@@ -85,9 +85,7 @@ final class ServedConnection implements FrameService.Buffers {
     } catch (TrivetException e) {
       writer.add(Frames.ERROR, Frames.encodeError(e));
     } catch (RuntimeException e) {
-      LOG.error("failed to handle a frame of type {}",
-          reader.type(),
-          e);
+      LOG.error("failed to handle a frame of type {}", reader.type(), e);
       writer.add(Frames.ERROR, Frames.encodeError(ErrorCode.INTERNAL.exception()));
     }
     flush();

@@ -1,6 +1,5 @@
 package dev.trivet.peer.tls;
 
-
 import dev.trivet.errors.TrivetException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,15 +115,15 @@ public final class Certificates {
       stamps = seen;
       problem = "";
       current = changed;
-      LOG.info("certificate {} was read again; it is valid until {}",
+      LOG.info(
+          "certificate {} was read again; it is valid until {}",
           files.certificate(),
           changed.chain().getFirst().getNotAfter());
     } catch (TrivetException e) {
       String reason = String.valueOf(e.getMessage());
       if (!reason.equals(problem)) {
         problem = reason;
-        LOG.warn("the former certificate stays in force: {}",
-            reason);
+        LOG.warn("the former certificate stays in force: {}", reason);
       }
     }
   }

@@ -18,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The permissions of all users at one auth revision. Immutable and thread-safe. The {@code refuse}
+ * The permissions of all users at one auth revision. Immutable and thread-safe. The {@code reject}
  * methods return the error, or null if access is allowed.
  *
  * <p>Source: etcd's documentation, "Role-based access control".

@@ -60,7 +60,7 @@ final class Grants {
 
   /** Whether these grants cover all keys of a range, given as in a request. */
   boolean cover(ByteString key, ByteString end) {
-    Range asked = Range.of(key, end);
+    Range requested = Range.of(key, end);
     int low = 0;
     int high = ranges.size();
     while (low < high) {
@@ -76,10 +76,12 @@ final class Grants {
     }
     Range range = ranges.get(low - 1);
     boolean holdsKey = range.to() == null || ORDER.compare(range.to(), key) > 0;
-    if (asked.to() == null) {
+    if (requested.to() == null) {
       return range.to() == null;
     }
     // A range that ends before it begins has no keys; as in etcd it must still lie inside.
-    return holdsKey && range.reaches(asked.to()) && ORDER.compare(range.from(), asked.to()) < 0;
+    return holdsKey
+        && range.reaches(requested.to())
+        && ORDER.compare(range.from(), requested.to()) < 0;
   }
 }

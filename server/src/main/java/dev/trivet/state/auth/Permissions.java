@@ -38,21 +38,21 @@ public final class Permissions {
   /** Whether a command may be applied to these rows. */
   public static @Nullable ErrorCode reject(AccessRules rules, Rows rows, Command command) {
     return rules.isEnabled()
-        ? new Permissions(rules, rows, command.getAskedBy()).judge(command)
+        ? new Permissions(rules, rows, command.getAskedBy()).authorize(command)
         : null;
   }
 
   /** Whether a transaction that only reads may read these rows. */
   public static @Nullable ErrorCode rejectReads(
       AccessRules rules, Rows rows, Principal principal, TxnRequest request) {
-    return rules.isEnabled() ? new Permissions(rules, rows, principal).judge(request) : null;
+    return rules.isEnabled() ? new Permissions(rules, rows, principal).authorize(request) : null;
   }
 
   /** Whether the keys on a lease may be revealed. */
   public static @Nullable ErrorCode rejectKeysOf(
       AccessRules rules, Rows rows, Principal principal, long lease) {
     return rules.isEnabled()
-        ? new Permissions(rules, rows, principal).judgeLease(lease, rules::rejectRead)
+        ? new Permissions(rules, rows, principal).authorizeLease(lease, rules::rejectRead)
         : null;
   }
 
@@ -60,17 +60,17 @@ public final class Permissions {
   public static @Nullable ErrorCode rejectRenewal(
       AccessRules rules, Rows rows, Principal principal, long lease) {
     return rules.isEnabled()
-        ? new Permissions(rules, rows, principal).judgeLease(lease, rules::rejectWrite)
+        ? new Permissions(rules, rows, principal).authorizeLease(lease, rules::rejectWrite)
         : null;
   }
 
-  private @Nullable ErrorCode judge(Command command) {
+  private @Nullable ErrorCode authorize(Command command) {
     return switch (command.getKindCase()) {
-      case PUT -> judge(command.getPut());
-      case DELETE_RANGE -> judge(command.getDeleteRange());
-      case TXN -> judge(command.getTxn());
-      case LEASE_REVOKE -> judgeLease(command.getLeaseRevoke().getID(), rules::rejectWrite);
-      case LEASE_RENEW -> judgeLease(command.getLeaseRenew().getID(), rules::rejectWrite);
+      case PUT -> authorize(command.getPut());
+      case DELETE_RANGE -> authorize(command.getDeleteRange());
+      case TXN -> authorize(command.getTxn());
+      case LEASE_REVOKE -> authorizeLease(command.getLeaseRevoke().getID(), rules::rejectWrite);
+      case LEASE_RENEW -> authorizeLease(command.getLeaseRenew().getID(), rules::rejectWrite);
       case LEASE_GRANT,
           CREATE_BUCKET,
           DELETE_BUCKET,
@@ -94,7 +94,7 @@ public final class Permissions {
       // BucketAccess decides about buckets, because a policy may admit anonymous callers.
       case OBJECT ->
           command.getObject().hasTransaction()
-              ? judge(command.getObject().getTransaction().getKeys())
+              ? authorize(command.getObject().getTransaction().getKeys())
               : null;
       case WEBHOOK -> command.getWebhook().hasProgress() ? null : rules.rejectRoot(principal);
       case UPDATE_VOLUME ->
@@ -159,12 +159,12 @@ public final class Permissions {
     return Counter.RESTORED_SNAPSHOT.in(rows) == snapshot && Counter.REVISION.in(rows) != 0;
   }
 
-  private @Nullable ErrorCode judge(PutRequest request) {
+  private @Nullable ErrorCode authorize(PutRequest request) {
     ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), ByteString.EMPTY);
     // Attaching a key to a lease ties it to the lease's other keys, so it needs write access to all
     // of them.
     if (rejection == null && request.getLease() != 0) {
-      rejection = judgeLease(request.getLease(), rules::rejectWrite);
+      rejection = authorizeLease(request.getLease(), rules::rejectWrite);
     }
     if (rejection == null && request.getPrevKv()) {
       rejection = rules.rejectRead(principal, request.getKey(), ByteString.EMPTY);
@@ -172,14 +172,14 @@ public final class Permissions {
     return rejection;
   }
 
-  private @Nullable ErrorCode judge(DeleteRangeRequest request) {
+  private @Nullable ErrorCode authorize(DeleteRangeRequest request) {
     ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), request.getRangeEnd());
     return rejection == null && request.getPrevKv()
         ? rules.rejectRead(principal, request.getKey(), request.getRangeEnd())
         : rejection;
   }
 
-  private @Nullable ErrorCode judge(TxnRequest request) {
+  private @Nullable ErrorCode authorize(TxnRequest request) {
     // A transaction without operations touches no key, but still reveals the revision.
     if (principal.getUser().isEmpty()) {
       return ErrorCode.USER_EMPTY;
@@ -190,11 +190,11 @@ public final class Permissions {
         return rejection;
       }
     }
-    ErrorCode rejection = judge(request.getSuccessList());
-    return rejection == null ? judge(request.getFailureList()) : rejection;
+    ErrorCode rejection = authorize(request.getSuccessList());
+    return rejection == null ? authorize(request.getFailureList()) : rejection;
   }
 
-  private @Nullable ErrorCode judge(List<RequestOp> operations) {
+  private @Nullable ErrorCode authorize(List<RequestOp> operations) {
     for (RequestOp operation : operations) {
       ErrorCode rejection =
           switch (operation.getRequestCase()) {
@@ -203,9 +203,9 @@ public final class Permissions {
                     principal,
                     operation.getRequestRange().getKey(),
                     operation.getRequestRange().getRangeEnd());
-            case REQUEST_PUT -> judge(operation.getRequestPut());
-            case REQUEST_DELETE_RANGE -> judge(operation.getRequestDeleteRange());
-            case REQUEST_TXN -> judge(operation.getRequestTxn());
+            case REQUEST_PUT -> authorize(operation.getRequestPut());
+            case REQUEST_DELETE_RANGE -> authorize(operation.getRequestDeleteRange());
+            case REQUEST_TXN -> authorize(operation.getRequestTxn());
             case REQUEST_NOT_SET -> null;
           };
       if (rejection != null) {
@@ -219,7 +219,7 @@ public final class Permissions {
     @Nullable ErrorCode reject(Principal principal, ByteString key, ByteString end);
   }
 
-  private @Nullable ErrorCode judgeLease(long lease, Range range) {
+  private @Nullable ErrorCode authorizeLease(long lease, Range range) {
     ErrorCode userError = rules.rejectUser(principal);
     if (userError != null || rules.rejectRoot(principal) == null) {
       return userError;

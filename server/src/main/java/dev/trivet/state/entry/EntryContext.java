@@ -19,18 +19,18 @@ import java.util.List;
  */
 public final class EntryContext {
   /** The limit for the events of one entry, which stay in memory until listeners receive them. */
-  private static final long MAX_TOLD_BYTES = 8 << 20;
+  private static final long MAX_PUBLISHED_BYTES = 8 << 20;
 
   /** One entry may release any number of extents. */
-  private static final int MAX_TOLD_RELEASES = 4096;
+  private static final int MAX_PUBLISHED_RELEASES = 4096;
 
   private final Batch rows;
   private final LogPosition position;
   private final long timeMillis;
   private final List<Change> changes = new ArrayList<>();
   private int changesAtSavepoint;
-  private long toldBytes;
-  private int toldReleases;
+  private long publishedBytes;
+  private int publishedReleases;
   private String user = "";
 
   public EntryContext(Batch rows, LogPosition position, long stampedMillis) {
@@ -79,10 +79,10 @@ public final class EntryContext {
 
   public void tell(Change change) {
     if (change instanceof Change.ExtentReleased) {
-      if (toldReleases == MAX_TOLD_RELEASES) {
+      if (publishedReleases == MAX_PUBLISHED_RELEASES) {
         return;
       }
-      toldReleases++;
+      publishedReleases++;
     }
     changes.add(change);
   }
@@ -93,7 +93,7 @@ public final class EntryContext {
    * @param bytes the size of the revision's events so far
    */
   public boolean canTell(long bytes) {
-    return toldBytes + bytes <= MAX_TOLD_BYTES;
+    return publishedBytes + bytes <= MAX_PUBLISHED_BYTES;
   }
 
   /**
@@ -102,7 +102,7 @@ public final class EntryContext {
    * @param bytes their size
    */
   public void tell(Change.KeysChanged change, long bytes) {
-    toldBytes += bytes;
+    publishedBytes += bytes;
     tell(change);
   }
 

@@ -268,7 +268,7 @@ public final class Journals {
     all(context.rows(), volumeId).forEach(journal -> pause(context, journal));
   }
 
-  /** As the other, but leaves the volume's other journals open. */
+  /** Like the other {@code pause}, but leaves the volume's other journals open. */
   public static void pause(EntryContext context, JournalRecord journal) {
     seal(context, journal.toBuilder().setPausedUntilMillis(context.timeMillis() + PAUSE_MILLIS));
   }

@@ -23,9 +23,9 @@ public final class KeyQueries {
    */
   public static RangeResponse range(Rows rows, RangeRequest request, long maxBytes) {
     long now = Counter.readableRevision(rows);
-    RangeResponseBuilder answer = new RangeResponseBuilder(request, maxBytes);
-    walk(rows, request, now, answer);
-    return answer.response(now);
+    RangeResponseBuilder reply = new RangeResponseBuilder(request, maxBytes);
+    walk(rows, request, now, reply);
+    return reply.response(now);
   }
 
   /**

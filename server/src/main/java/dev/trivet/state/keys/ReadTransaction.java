@@ -62,12 +62,12 @@ public final class ReadTransaction {
     if (operation.hasRequestTxn()) {
       return ResponseOp.newBuilder().setResponseTxn(run(operation.getRequestTxn())).build();
     }
-    ResponseOp answer =
+    ResponseOp reply =
         ResponseOp.newBuilder()
             .setResponseRange(KeyQueries.range(rows, operation.getRequestRange(), maxBytes - bytes))
             .build();
-    bytes += answer.getSerializedSize();
-    return answer;
+    bytes += reply.getSerializedSize();
+    return reply;
   }
 
   private static boolean allRanges(TxnRequest request, Predicate<RangeRequest> wanted) {

@@ -67,10 +67,10 @@ public final class StandbySteps {
 
   private StandbyResult run(StandbyStep step) {
     if (status.getPhase() == Phase.NONE && !step.hasBegin()) {
-      throw refused("this cluster is not a standby");
+      throw rejected("this cluster is not a standby");
     }
     if (status.getPhase() == Phase.PROMOTED && !step.hasPromote()) {
-      throw refused("this cluster was promoted, and follows no repository any more");
+      throw rejected("this cluster was promoted, and follows no repository any more");
     }
     if (step.getBegin().getSerializedSize() + step.getReport().getSerializedSize()
         > MAX_MESSAGE_BYTES) {
@@ -138,7 +138,7 @@ public final class StandbySteps {
                 Table.PART_SWEEP,
                 Table.RESTORE)
             .anyMatch(this::hasRows)) {
-      throw refused(
+      throw rejected(
           "only a new, empty cluster can become a standby; this one has had keys, or has leases, buckets or volumes (the trash counts)");
     }
     RestoreJob job =
@@ -162,7 +162,7 @@ public final class StandbySteps {
       throw FeatureLevel.tooLow(level, FeatureLevel.in(rows));
     }
     if (!head.getClusterId().equals(status.getSourceClusterId())) {
-      throw refused(
+      throw rejected(
           "this standby follows cluster "
               + status.getSourceClusterId()
               + ", not "
@@ -171,7 +171,7 @@ public final class StandbySteps {
     if (precedesHeld(backup)
         || backup.getEnd().getRevision() < context.get(Counter.REVISION)
         || backup.getEnd().getCompactedRevision() < context.get(Counter.COMPACTED_REVISION)) {
-      throw refused(
+      throw rejected(
           "backup "
               + backup.getId()
               + " is older than "
@@ -179,7 +179,7 @@ public final class StandbySteps {
               + ", which the standby holds");
     }
     if (backup.getEnd().getIsAuthEnabled() && context.get(Counter.AUTH_ENABLED) == 0) {
-      throw refused(
+      throw rejected(
           "the backed-up cluster has authentication on; enable it on this one too, or everyone could read the data here");
     }
   }
@@ -201,7 +201,7 @@ public final class StandbySteps {
     }
     if (step.getUpdateNumber() != status.getUpdateNumber()
         || status.getPhase() != Phase.RECEIVING) {
-      throw refused("the update was replaced by another one; run only one follower");
+      throw rejected("the update was replaced by another one; run only one follower");
     }
     work.run();
   }
@@ -256,7 +256,7 @@ public final class StandbySteps {
       return;
     }
     if (status.getBackupId().isEmpty() && !promotion.getAllowEmpty()) {
-      throw refused(
+      throw rejected(
           "the standby has not finished its first backup, and has no data; --allow-empty makes it an empty cluster");
     }
     RestoreJobs.write(
@@ -278,7 +278,7 @@ public final class StandbySteps {
     }
   }
 
-  private static TrivetException refused(String reason) {
+  private static TrivetException rejected(String reason) {
     return ErrorCode.STANDBY_REFUSED.exception(reason);
   }
 }

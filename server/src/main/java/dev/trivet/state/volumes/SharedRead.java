@@ -67,7 +67,7 @@ public final class SharedRead {
     this(rows, session, ChangeFeeds.mounts(rows, session.getVolumeId()));
   }
 
-  /** As the other, for a caller that has read the volume's mounts from these rows. */
+  /** Like the other constructor, for a caller that has read the volume's mounts from these rows. */
   public SharedRead(Rows rows, SessionRecord session, VolumeMounts mounts) {
     ChangeFeeds.requireShared(session);
     this.rows = rows;

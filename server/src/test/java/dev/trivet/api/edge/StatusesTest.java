@@ -23,7 +23,7 @@ final class StatusesTest {
   void everyRowBecomesItsStatusItsTextAndItsName(ErrorCode code) {
     StatusRuntimeException thrown = Statuses.of(code.exception());
     StatusRuntimeException refused =
-        Statuses.ofRefusal(Refusal.newBuilder().setCode(code.name()).build());
+        Statuses.ofRejection(Refusal.newBuilder().setCode(code.name()).build());
 
     assertThat(thrown.getStatus().getCode())
         .isEqualTo(code.grpcCode())
@@ -147,7 +147,7 @@ final class StatusesTest {
   @Test
   void aRejectionWithAnUnknownCodeIsInternal() {
     StatusRuntimeException status =
-        Statuses.ofRefusal(Refusal.newBuilder().setCode("NO_SUCH_ROW").setMessage("x").build());
+        Statuses.ofRejection(Refusal.newBuilder().setCode("NO_SUCH_ROW").setMessage("x").build());
 
     assertThat(nameIn(status)).isEqualTo("INTERNAL");
     assertThat(status.getStatus().getDescription()).isEqualTo("internal error");

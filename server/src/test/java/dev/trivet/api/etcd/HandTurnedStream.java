@@ -50,7 +50,7 @@ public final class HandTurnedStream {
 
   public void tick() {
     stream.checkAccess();
-    stream.tellProgress(source.currentRevision());
+    stream.reportProgress(source.currentRevision());
   }
 
   public void close() {

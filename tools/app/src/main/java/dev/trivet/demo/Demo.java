@@ -62,7 +62,7 @@ final class Demo implements AutoCloseable {
       Thread.sleep(WRITE_MILLIS);
       start(killed);
       narrator.say(killed.name() + " restarted");
-      awaitWhole(killed.name() + " has caught up");
+      awaitHealthy(killed.name() + " has caught up");
       writers.stop();
       awaitEvents(seen, writers, watch);
     }
@@ -100,7 +100,7 @@ final class Demo implements AutoCloseable {
       start(node);
     }
     narrator.say(SIZE + " nodes starting in " + Narrator.shorten(kept.folder()));
-    awaitWhole("the cluster is healthy");
+    awaitHealthy("the cluster is healthy");
     narrator.say("the leader is " + leader().map(MemberStatus::getName).orElse("unknown"));
   }
 
@@ -179,7 +179,7 @@ final class Demo implements AutoCloseable {
     }
   }
 
-  private void awaitWhole(String what) throws InterruptedException {
+  private void awaitHealthy(String what) throws InterruptedException {
     long begin = System.nanoTime();
     long end = begin + START_LIMIT.toNanos();
     long sinceIndex = 0;

@@ -38,12 +38,12 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "DIR",
       defaultValue = ".trivet/demo",
       description = "Directory for the nodes' data and logs (default: ${DEFAULT-VALUE}).")
-  private Path folder = Path.of("");
+  private Path directory = Path.of("");
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     Narrator narrator = new Narrator(command.commandLine().getOut());
-    DemoPidFile kept = new DemoPidFile(folder.toAbsolutePath().normalize());
+    DemoPidFile kept = new DemoPidFile(directory.toAbsolutePath().normalize());
     if (cleans) {
       int ended = kept.end();
       kept.delete();
@@ -78,8 +78,8 @@ public final class DemoCommand implements Callable<Integer> {
   }
 
   /** Nodes and mounts that ignore the user's settings, which are meant for another cluster. */
-  static LocalCluster cluster(Path folder) {
-    return LocalCluster.at(folder, Demo.SIZE, List.of(Cli.WITHOUT_SETTINGS)).withS3();
+  static LocalCluster cluster(Path directory) {
+    return LocalCluster.at(directory, Demo.SIZE, List.of(Cli.WITHOUT_SETTINGS)).withS3();
   }
 
   /** When the demo is interrupted from the keyboard. */

@@ -32,7 +32,7 @@ final class Writers {
   private volatile boolean isStopping;
 
   /** Guarded by this object's lock, like the longest pause. */
-  private long lastAnswerNanos = System.nanoTime();
+  private long lastResponseNanos = System.nanoTime();
 
   private long longestPauseNanos;
 
@@ -73,7 +73,7 @@ final class Writers {
   /** Forgets the longest pause so far. */
   synchronized void restartPause() {
     longestPauseNanos = 0;
-    lastAnswerNanos = System.nanoTime();
+    lastResponseNanos = System.nanoTime();
   }
 
   /** The longest time in which no write at all was acknowledged. */
@@ -109,7 +109,7 @@ final class Writers {
 
   private synchronized void answered() {
     long now = System.nanoTime();
-    longestPauseNanos = Math.max(longestPauseNanos, now - lastAnswerNanos);
-    lastAnswerNanos = now;
+    longestPauseNanos = Math.max(longestPauseNanos, now - lastResponseNanos);
+    lastResponseNanos = now;
   }
 }

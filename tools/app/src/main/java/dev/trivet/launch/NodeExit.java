@@ -94,9 +94,7 @@ final class NodeExit {
         err.print("Exception in thread \"" + thread.getName() + "\" ");
         thrown.printStackTrace(err);
       } else if (Failures.isOverload(failure)) {
-        log.error("thread {} failed, and the node continues",
-            thread.getName(),
-            failure);
+        log.error("thread {} failed, and the node continues", thread.getName(), failure);
       } else {
         fail(failure);
       }
@@ -115,11 +113,9 @@ final class NodeExit {
       // First, because the failed part may hang while it closes, and so may the log.
       Thread.ofPlatform().daemon().name("last-resort").start(this::haltLater);
       if (failure instanceof TrivetException removal && removal.code() == ErrorCode.NOT_A_MEMBER) {
-        log.warn("the node stops: {}",
-            removal.getMessage());
+        log.warn("the node stops: {}", removal.getMessage());
       } else {
-        log.error("the node stops after a fatal error",
-            failure);
+        log.error("the node stops after a fatal error", failure);
       }
     } catch (OutOfMemoryError e) {
       haltWithoutMemory(e);
@@ -138,7 +134,8 @@ final class NodeExit {
   private void haltWithoutMemory(Throwable failure) {
     reserve = null;
     try {
-      log.error("the node stops after a fatal error: thread {} is out of memory",
+      log.error(
+          "the node stops after a fatal error: thread {} is out of memory",
           Thread.currentThread().getName(),
           failure);
     } catch (RuntimeException | Error _) {

@@ -251,8 +251,8 @@ final class RecoverCommand implements Callable<Integer> {
       return;
     }
     output.hint("This cannot be undone. Type the member's name (" + member + ") to continue:");
-    String answer = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
-    if (answer == null || !answer.strip().equals(member)) {
+    String response = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
+    if (response == null || !response.strip().equals(member)) {
       throw new CommandFailure(
           ErrorCode.INVALID_ARGUMENT.exception(
               "the recovery was not confirmed, and nothing was changed"),

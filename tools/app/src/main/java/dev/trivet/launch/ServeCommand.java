@@ -1,6 +1,5 @@
 package dev.trivet.launch;
 
-
 import com.google.common.base.CharMatcher;
 import com.google.protobuf.Struct;
 import com.google.protobuf.util.Structs;
@@ -298,7 +297,8 @@ final class ServeCommand implements Callable<Integer> {
       throw Protections.failure(options, missing);
     }
     LoggerFactory.getLogger(ServeCommand.class)
-        .warn("this node listens beyond loopback with --insecure, and its options lack {}",
+        .warn(
+            "this node listens beyond loopback with --insecure, and its options lack {}",
             Protections.describe(missing));
   }
 
@@ -375,9 +375,9 @@ final class ServeCommand implements Callable<Integer> {
   private static Struct message(List<Setting> settings) {
     Struct.Builder message = Struct.newBuilder();
     for (Setting setting : settings) {
-      Struct told =
+      Struct fields =
           Structs.of("value", Values.of(setting.value()), "origin", Values.of(setting.origin()));
-      message.putFields(setting.name(), Values.of(told));
+      message.putFields(setting.name(), Values.of(fields));
     }
     return message.build();
   }
@@ -397,7 +397,8 @@ final class ServeCommand implements Callable<Integer> {
       }
     } catch (TimeoutException | ExecutionException _) {
       LoggerFactory.getLogger(ServeCommand.class)
-          .warn("the node has not closed within {} ms, and exits now; acknowledged writes are on disk."
+          .warn(
+              "the node has not closed within {} ms, and exits now; acknowledged writes are on disk."
                   + " It was waiting at {}",
               STOP_MILLIS,
               List.of(serving.getStackTrace()));

@@ -39,8 +39,8 @@ final class LineLogger extends LegacyAbstractLogger {
     String words = template == null ? "" : template;
     String formatted = MessageFormatter.basicArrayFormat(words, arguments);
     String message = formatted == null ? "" : formatted;
-    if (options.isToldOnce(name)) {
-      OptionalLong heldBack = repeats.toTell(message, System.nanoTime());
+    if (options.suppressesRepeats(name)) {
+      OptionalLong heldBack = repeats.admit(message, System.nanoTime());
       if (heldBack.isEmpty()) {
         return;
       }
@@ -58,7 +58,7 @@ final class LineLogger extends LegacyAbstractLogger {
                 ? LogLine.derivedId(name, words)
                 : marker.getName(),
             message,
-            LogLine.told(error, options.isBrief(name, level)));
+            LogLine.formatError(error, options.isBrief(name, level)));
     System.err.println(line.format(options.format()));
   }
 

@@ -16,8 +16,9 @@ import org.slf4j.event.Level;
  * event}, {@code logger}, {@code message}, and {@code error} if there is one. As text: time, level,
  * node, logger, message, and the stack trace on the same line.
  *
- * @param event identifies the statement. One that the manual names passes its id as an SLF4J marker,
- *     so that it survives a change of the class or the wording. The others get a {@link #derivedId}.
+ * @param event identifies the statement. One that the manual names passes its id as an SLF4J
+ *     marker, so that it survives a change of the class or the wording. The others get a {@link
+ *     #derivedId}.
  */
 record LogLine(
     Instant time,
@@ -71,7 +72,9 @@ record LogLine(
             .matcher(template.toLowerCase(Locale.ROOT))
             .replaceAll("-")
             .replaceAll("^-|-$", "");
-    return shortName(logger) + (slug.isEmpty() ? "" : ".") + slug.substring(0, Math.min(slug.length(), LONGEST_ID));
+    return shortName(logger)
+        + (slug.isEmpty() ? "" : ".")
+        + slug.substring(0, Math.min(slug.length(), LONGEST_ID));
   }
 
   private static String shortName(String logger) {
@@ -82,7 +85,7 @@ record LogLine(
    * Formats an error and its causes, with stack traces unless it is brief. Empty if there is no
    * error.
    */
-  static String told(@Nullable Throwable error, boolean isBrief) {
+  static String formatError(@Nullable Throwable error, boolean isBrief) {
     StringBuilder stack = new StringBuilder();
     for (Throwable at = error; at != null; at = at.getCause()) {
       stack.append(stack.isEmpty() ? "" : "\ncaused by ").append(at);

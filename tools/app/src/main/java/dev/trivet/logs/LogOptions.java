@@ -40,14 +40,14 @@ public record LogOptions(Format format, Level level, String node) {
 
   /** Whether an event is logged without its stack trace. */
   boolean isBrief(String logger, Level event) {
-    return event == Level.WARN && isToldOnce(logger);
+    return event == Level.WARN && suppressesRepeats(logger);
   }
 
   /**
    * Whether repeated events are suppressed. On a node that has lost its disk, Ratis logs an error
    * for every entry.
    */
-  boolean isToldOnce(String logger) {
+  boolean suppressesRepeats(String logger) {
     return isForeign(logger) && !logs(logger, Level.INFO);
   }
 

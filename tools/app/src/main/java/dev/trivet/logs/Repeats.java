@@ -19,9 +19,9 @@ final class Repeats {
   private static final Pattern NUMBERS = Pattern.compile("[0-9a-f]*[0-9][0-9a-f]*");
 
   /** When the last event was logged, and how many were suppressed since. */
-  private record Told(long nanos, long heldBack) {}
+  private record Logged(long nanos, long heldBack) {}
 
-  private final Map<String, Told> known = new BoundedMap<>(MAX_KNOWN);
+  private final Map<String, Logged> known = new BoundedMap<>(MAX_KNOWN);
 
   /**
    * Records an event.
@@ -30,15 +30,15 @@ final class Repeats {
    * @return empty to suppress it; otherwise how many similar events were suppressed since the last
    *     one
    */
-  synchronized OptionalLong toTell(String message, long nanos) {
+  synchronized OptionalLong admit(String message, long nanos) {
     String numberless = NUMBERS.matcher(message).replaceAll("#");
     String key = numberless.substring(0, Math.min(LONGEST_KEY, numberless.length()));
-    Told last = known.get(key);
+    Logged last = known.get(key);
     if (last != null && nanos - last.nanos < QUIET_NANOS) {
-      known.put(key, new Told(last.nanos, last.heldBack + 1));
+      known.put(key, new Logged(last.nanos, last.heldBack + 1));
       return OptionalLong.empty();
     }
-    known.put(key, new Told(nanos, 0));
+    known.put(key, new Logged(nanos, 0));
     return OptionalLong.of(last == null ? 0 : last.heldBack);
   }
 }

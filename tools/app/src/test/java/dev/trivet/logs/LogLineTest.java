@@ -22,7 +22,8 @@ final class LogLineTest {
           "dev.trivet.node.DiskSpaceMonitor",
           "SpaceWatch.no-space",
           "no space: 5 bytes, \"6\nleft\u0001\" left",
-          LogLine.told(new IOException("disk\nfull", new IllegalStateException("why")), false));
+          LogLine.formatError(
+              new IOException("disk\nfull", new IllegalStateException("why")), false));
 
   @Test
   void anEventIsOneLineWhateverIsInIt() {
@@ -38,8 +39,8 @@ final class LogLineTest {
   void aBriefErrorHasItsCausesAndNotWhereTheyWereThrown() {
     IOException error = new IOException("disk full", new IllegalStateException("why"));
 
-    assertThat(LogLine.told(error, false)).contains("at dev.trivet.logs.LogLineTest");
-    assertThat(LogLine.told(error, true))
+    assertThat(LogLine.formatError(error, false)).contains("at dev.trivet.logs.LogLineTest");
+    assertThat(LogLine.formatError(error, true))
         .isEqualTo(
             "java.io.IOException: disk full\ncaused by java.lang.IllegalStateException: why");
   }
@@ -84,9 +85,9 @@ final class LogLineTest {
     assertThat(usual.isBrief("org.apache.ratis.x", Level.ERROR)).isFalse();
     assertThat(usual.isBrief("dev.trivet.node.Node", Level.WARN)).isFalse();
     assertThat(detailed.isBrief("org.apache.ratis.x", Level.WARN)).isFalse();
-    assertThat(usual.isToldOnce("org.apache.ratis.x")).isTrue();
-    assertThat(usual.isToldOnce("dev.trivet.node.Node")).isFalse();
-    assertThat(detailed.isToldOnce("org.apache.ratis.x")).isFalse();
+    assertThat(usual.suppressesRepeats("org.apache.ratis.x")).isTrue();
+    assertThat(usual.suppressesRepeats("dev.trivet.node.Node")).isFalse();
+    assertThat(detailed.suppressesRepeats("org.apache.ratis.x")).isFalse();
   }
 
   @Test

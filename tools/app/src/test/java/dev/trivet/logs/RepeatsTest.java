@@ -33,6 +33,6 @@ final class RepeatsTest {
   }
 
   private OptionalLong at(long seconds, String message) {
-    return repeats.toTell(message, TimeUnit.SECONDS.toNanos(seconds));
+    return repeats.admit(message, TimeUnit.SECONDS.toNanos(seconds));
   }
 }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseBench {
   private static final int TTL_SECONDS = 120;
   private static final long TICK_MILLIS = 2;
-  private static final int MOST_ASKED = 256;
+  private static final int MAX_IN_FLIGHT = 256;
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
   private static final String GRANT = LeaseGrpc.getLeaseGrantMethod().getFullMethodName();
   private static final String REVOKE = LeaseGrpc.getLeaseRevokeMethod().getFullMethodName();
@@ -96,7 +96,7 @@ public final class LeaseBench {
   private void each(String method, LongFunction<MessageLite> request) throws InterruptedException {
     ClosedLoop.Calls calls =
         lease -> lease < load.leases() ? new Call(method, request.apply(firstId + lease), 1) : null;
-    ClosedLoop.start(wire, connections, meter, MOST_ASKED, calls).await();
+    ClosedLoop.start(wire, connections, meter, MAX_IN_FLIGHT, calls).await();
   }
 
   private void begin() {

@@ -39,7 +39,7 @@ public final class WatchBench {
   private static final long TICK_MILLIS = 1;
 
   /** The wait after the last put. Ten thousand watchers receive an event within a few seconds. */
-  private static final Duration TOLD_WITHIN = Duration.ofSeconds(10);
+  private static final Duration EVENT_TIMEOUT = Duration.ofSeconds(10);
 
   private static final String WATCH = WatchGrpc.getWatchMethod().getFullMethodName();
   private static final String PUT = KVGrpc.getPutMethod().getFullMethodName();
@@ -97,17 +97,17 @@ public final class WatchBench {
       wire.execute(bench::write);
       LoadReport report =
           Measurement.take("delivery", load.watchers(), load.timing(), wire, bench.meter);
-      long deaf = bench.awaitTold();
+      long deaf = bench.awaitEvents();
       return deaf == 0
           ? report
-          : report.with(deaf, deaf + " watchers did not receive all puts within " + TOLD_WITHIN);
+          : report.with(deaf, deaf + " watchers did not receive all puts within " + EVENT_TIMEOUT);
     }
   }
 
   /** Stops the puts, and returns how many watchers did not receive all of them in time. */
-  private long awaitTold() throws InterruptedException {
+  private long awaitEvents() throws InterruptedException {
     wire.execute(() -> isEnough = true);
-    wire.await(this::isOver, TOLD_WITHIN);
+    wire.await(this::isOver, EVENT_TIMEOUT);
     return wire.run(this::deaf);
   }
 

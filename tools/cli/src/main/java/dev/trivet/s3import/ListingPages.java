@@ -41,12 +41,12 @@ final class ListingPages {
   private String overlapKey = "";
 
   private ListingPage previous = new ListingPage(List.of(), List.of(), true, null);
-  private int pagesWithoutNews;
+  private int pagesWithoutNewKeys;
 
   /** Brent's cycle detection: the last page with news whose number is a power of two. */
   private ListingPage checkpoint = previous;
 
-  private long pagesWithNews;
+  private long pagesWithNewKeys;
 
   /**
    * @param byFolder whether the keys below a further slash are reported as one folder
@@ -72,18 +72,18 @@ final class ListingPages {
   ListingPage next() throws IOException {
     Marker sent = requireNonNull(marker);
     ListingPage page = fetch(sent);
-    ListingPage news = page.without(previous);
+    ListingPage fresh = page.without(previous);
     if (!page.isEmpty()) {
       previous = page;
     }
-    requireProgress(page, news);
+    requireProgress(page, fresh);
     if (page.isTruncated()) {
-      marker = following(page, news);
+      marker = following(page, fresh);
       require(marker != null && !marker.equals(sent));
     } else {
       marker = null;
     }
-    return news;
+    return fresh;
   }
 
   /**
@@ -95,13 +95,13 @@ final class ListingPages {
     if (marker != null || end == null) {
       return;
     }
-    ListingPage news;
+    ListingPage fresh;
     try {
-      news = fetch(end).without(previous);
+      fresh = fetch(end).without(previous);
     } catch (S3Rejection _) {
       return; // The server did not ask for this marker, so it need not accept it.
     }
-    if (!news.isEmpty() && KEY_ORDER.compare(news.names().getFirst(), end.key()) >= 0) {
+    if (!fresh.isEmpty() && KEY_ORDER.compare(fresh.names().getFirst(), end.key()) >= 0) {
       marker = end;
     }
   }
@@ -115,8 +115,8 @@ final class ListingPages {
         bucket.source().get(page, response -> response.text(MAX_PAGE_BYTES)), bucket);
   }
 
-  private @Nullable Marker following(ListingPage page, ListingPage news) {
-    if (news.isEmpty() && !page.isEmpty()) {
+  private @Nullable Marker following(ListingPage page, ListingPage fresh) {
+    if (fresh.isEmpty() && !page.isEmpty()) {
       overlap = Overlap.NONE; // The server ignores a marker that is not its own.
     }
     List<String> names = overlap == Overlap.NONE ? List.of() : page.names();
@@ -138,17 +138,17 @@ final class ListingPages {
     return new Marker(last.key(), last.id().getVersionId(), "");
   }
 
-  private void requireProgress(ListingPage page, ListingPage news) throws IOException {
-    if (news.isEmpty()) {
-      require(++pagesWithoutNews < (page.isEmpty() ? MAX_EMPTY_PAGES : MAX_REPEATED_PAGES));
+  private void requireProgress(ListingPage page, ListingPage fresh) throws IOException {
+    if (fresh.isEmpty()) {
+      require(++pagesWithoutNewKeys < (page.isEmpty() ? MAX_EMPTY_PAGES : MAX_REPEATED_PAGES));
       return;
     }
-    pagesWithoutNews = 0;
+    pagesWithoutNewKeys = 0;
     require(
-        !news.entries().equals(checkpoint.entries())
-            || !news.folders().equals(checkpoint.folders()));
-    if (Long.bitCount(++pagesWithNews) == 1) {
-      checkpoint = news;
+        !fresh.entries().equals(checkpoint.entries())
+            || !fresh.folders().equals(checkpoint.folders()));
+    if (Long.bitCount(++pagesWithNewKeys) == 1) {
+      checkpoint = fresh;
     }
   }
 

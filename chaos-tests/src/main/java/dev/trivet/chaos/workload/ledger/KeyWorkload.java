@@ -62,9 +62,9 @@ public final class KeyWorkload implements Workload {
                 .setRangeEnd(end)
                 .setStartRevision(nextRevision())
                 .build(),
-            answer -> {
+            response -> {
               synchronized (seen) {
-                seen.addAll(answer.getEventsList());
+                seen.addAll(response.getEventsList());
                 seen.notifyAll();
               }
             });

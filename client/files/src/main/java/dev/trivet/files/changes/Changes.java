@@ -34,8 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the cache and the queue. An accepted change is checked against the cache, applied to it
- * and appended to the queue in one step under the cache's lock, so both have the same order. The
+ * Joins the cache and the queue. An accepted change is checked against the cache, applied to it and
+ * appended to the queue in one step under the cache's lock, so both have the same order. The
  * volume's durability decides only whether the caller then waits for the commit.
  *
  * <p>A proposal is appended under the same lock, and reaches the cache through the feed. It may use
@@ -204,8 +204,8 @@ public final class Changes {
   }
 
   /**
-   * As the other, for a change that only a mount which owns everything can check unless it is
-   * plain.
+   * Like the other {@code mayAccept}. If {@code isPlain} is false, the mount must own the entire
+   * volume.
    */
   public boolean mayAccept(boolean isPlain, Inode... inodes) {
     return mayAccept(inodes) && (isPlain || ownership.ownsAll());
@@ -230,7 +230,7 @@ public final class Changes {
     return record(operations, null, QueuedChange.Listener.NONE, changed);
   }
 
-  /** As the other, for operations from {@link #accepted}. */
+  /** Like the other {@code record}, for operations from {@link #accepted}. */
   public long record(
       List<Operation> operations,
       @Nullable Payload payload,
@@ -257,7 +257,7 @@ public final class Changes {
     return operation.setTimeNanos(now()).build();
   }
 
-  /** As the other, for one operation of a mount that is not alone. */
+  /** Like the other {@code propose}, for one operation of a mount that is not alone. */
   public Decision propose(Operation.Builder operation, Inode... used) {
     return propose(List.of(proposed(operation)), null, QueuedChange.Listener.NONE, used);
   }

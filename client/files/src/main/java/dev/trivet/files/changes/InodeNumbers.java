@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Reserves inode numbers for the files that this mount creates by itself. They must reach the
- * queue in ascending order, so they are taken under the cache's lock. A new range is reserved
- * only when the last one is used up, because it replaces that one.
+ * Reserves inode numbers for the files that this mount creates by itself. They must reach the queue
+ * in ascending order, so they are taken under the cache's lock. A new range is reserved only when
+ * the last one is used up, because it replaces that one.
  */
 public final class InodeNumbers {
   /** A reservation waits for the queue to drain; the rest of the last one is never used. */

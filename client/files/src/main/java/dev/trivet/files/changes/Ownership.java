@@ -101,7 +101,7 @@ public final class Ownership {
     return pauseOf(inode) == null && owns(inode);
   }
 
-  /** In this order, because the pause of one inode begins within the other kind. */
+  /** Checks the general pause first: the pause of a single inode starts during it. */
   private @Nullable Pause pauseOf(long inode) {
     Pause current = pause;
     if (current != null && current.inodes.test(inode)) {
@@ -158,7 +158,7 @@ public final class Ownership {
 
   /**
    * Returns those of the numbers that were delegated. A return of any other could undo a grant that
-   * is under way.
+   * is in flight.
    */
   synchronized List<Range<Long>> remove(Collection<Range<Long>> inodes) {
     List<Range<Long>> removed = new ArrayList<>();

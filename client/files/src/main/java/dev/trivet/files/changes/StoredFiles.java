@@ -23,8 +23,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the queue's commands. On a shared volume, the feed is applied up to a command before
- * its entries learn their results.
+ * Commits the queue's commands. On a shared volume, the feed is applied up to a command before its
+ * entries learn their results.
  */
 public final class StoredFiles implements CheckpointTarget {
 

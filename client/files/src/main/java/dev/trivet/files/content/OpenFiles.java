@@ -1,6 +1,5 @@
 package dev.trivet.files.content;
 
-
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.client.internal.threads.MountThreads;
 import dev.trivet.errors.Errno;
@@ -201,14 +200,9 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
       file.roundsLeft = ROUNDS_AFTER_FAILURE;
     }
     if (lost > 0) {
-      LOG.error("{} bytes or more of inode {} are lost",
-          lost,
-          inode,
-          failure);
+      LOG.error("{} bytes or more of inode {} are lost", lost, inode, failure);
     } else {
-      LOG.warn("inode {} could not be written back yet",
-          inode,
-          failure);
+      LOG.warn("inode {} could not be written back yet", inode, failure);
     }
   }
 
@@ -241,9 +235,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
       Futures.join(file.flush());
       changes.awaitCommit(file.sequence());
     } catch (TrivetException e) {
-      LOG.debug("failed to write back inode {}",
-          file.number(),
-          e);
+      LOG.debug("failed to write back inode {}", file.number(), e);
     }
   }
 

@@ -26,9 +26,7 @@ final class PendingFileChanges {
   /** The time of the last buffered change. */
   private long changedNanos;
 
-  /**
-   * Of the last committed proposal: its queue entry, and a position of the feed at or after it.
-   */
+  /** Of the last committed proposal: its queue entry, and a position of the feed at or after it. */
   private volatile long sequence;
 
   private volatile long position;

@@ -1,6 +1,5 @@
 package dev.trivet.files.content;
 
-
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -272,7 +271,8 @@ public final class VolumeSpace {
     }
     if (!isFullLogged) {
       isFullLogged = true;
-      LOG.warn("the cluster's disks have no room for volume {}; 'trivet df' shows what uses them",
+      LOG.warn(
+          "the cluster's disks have no room for volume {}; 'trivet df' shows what uses them",
           cluster.volumeName());
     }
     throw new ErrnoException(Errno.ENOSPC);
@@ -289,8 +289,7 @@ public final class VolumeSpace {
     try {
       changes.drain();
     } catch (TrivetException e) {
-      LOG.debug("measuring the free space without draining the queue",
-          e);
+      LOG.debug("measuring the free space without draining the queue", e);
     }
   }
 
@@ -299,9 +298,7 @@ public final class VolumeSpace {
     try {
       measure(/* waits= */ false);
     } catch (TrivetException e) {
-      LOG.debug("the free space of volume {} could not be refreshed",
-          cluster.volumeName(),
-          e);
+      LOG.debug("the free space of volume {} could not be refreshed", cluster.volumeName(), e);
     }
   }
 

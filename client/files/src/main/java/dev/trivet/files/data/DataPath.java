@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -96,7 +95,7 @@ public final class DataPath {
     this(channel, SessionTransport.of(channel), sessionId, isOnlyWriter);
   }
 
-  /** As the other, with a transport for the unary calls. */
+  /** Like the other constructor, with a transport for the unary calls. */
   public DataPath(
       Channel channel, SessionTransport transport, long sessionId, BooleanSupplier isOnlyWriter) {
     this.channel = channel;
@@ -179,9 +178,7 @@ public final class DataPath {
         if (StatusMapper.of(e, false).code() == ErrorCode.NO_ENTRY) {
           throw e;
         }
-        LOG.debug("{} failed at the nearest node",
-            method.getBareMethodName(),
-            e);
+        LOG.debug("{} failed at the nearest node", method.getBareMethodName(), e);
       }
     }
     return transport.call(method, request, options);
@@ -252,9 +249,7 @@ public final class DataPath {
         }
       }
     } catch (StatusRuntimeException e) {
-      LOG.debug("failed to read ahead in directory {}",
-          run.directory,
-          e);
+      LOG.debug("failed to read ahead in directory {}", run.directory, e);
     } finally {
       READ_BYTES.release(MAX_RANGE_BYTES);
     }
@@ -293,9 +288,7 @@ public final class DataPath {
             near(NEAR_READ_TIMEOUT),
             request.setMinIndex(index).build());
       } catch (StatusRuntimeException e) {
-        LOG.debug("failed to read inode {} at the nearest node",
-            inode,
-            e);
+        LOG.debug("failed to read inode {} at the nearest node", inode, e);
       }
     }
     return stream(request.clearMinIndex().build(), target.duplicate());

@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.frames.NearestCalls;
 import dev.trivet.errors.TrivetException;
@@ -58,9 +57,7 @@ final class FramedReader {
       }
       return filled;
     } catch (TrivetException e) {
-      LOG.debug("failed to read inode {} over a framed connection",
-          inode,
-          e);
+      LOG.debug("failed to read inode {} over a framed connection", inode, e);
       return NearestCalls.UNSERVED;
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.files.data;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.internal.threads.BackgroundThreads;
 import dev.trivet.common.BoundedMap;
@@ -207,10 +206,7 @@ final class ReadAhead {
         isLast = length < CHUNK_BYTES;
       } catch (RuntimeException e) {
         // The reader repeats the request and gets the error itself.
-        LOG.debug("failed to prefetch inode {} at {}",
-            inode,
-            offset,
-            e);
+        LOG.debug("failed to prefetch inode {} at {}", inode, offset, e);
       } finally {
         if (length == 0) {
           release();

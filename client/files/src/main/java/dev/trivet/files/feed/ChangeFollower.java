@@ -59,7 +59,7 @@ public final class ChangeFollower {
 
   private final Cluster cluster;
   private final ReentrantLock lock = LockOrder.newLock(LockRank.FOLLOWER);
-  private final Condition hasNews = lock.newCondition();
+  private final Condition hasChanges = lock.newCondition();
 
   // Written under the lock.
   private volatile long applied;
@@ -120,9 +120,9 @@ public final class ChangeFollower {
    * Polls until the session is over. Each poll acknowledges changes before it.
    *
    * @param acknowledgeable the position to acknowledge, given the applied one
-   * @param onNews called after each response
+   * @param onChanges called after each response
    */
-  public void follow(LongUnaryOperator acknowledgeable, Runnable onNews)
+  public void follow(LongUnaryOperator acknowledgeable, Runnable onChanges)
       throws InterruptedException {
     while (!cluster.isOver()) {
       try {
@@ -135,7 +135,7 @@ public final class ChangeFollower {
         // Each node has a counter of its own.
         lockEvents.addAndGet(feed.getLockTurns() == lockTurns ? 0 : 1);
         lockTurns = feed.getLockTurns();
-        onNews.run();
+        onChanges.run();
       } catch (TrivetException e) {
         isPushed = false;
         LOG.debug("failed to poll for changes", e);
@@ -144,7 +144,7 @@ public final class ChangeFollower {
     }
   }
 
-  /** Returns as soon as there are news, and after about a second otherwise. */
+  /** Returns as soon as there are changes, and after about a second otherwise. */
   public void poll() {
     poll(logIndex);
   }
@@ -244,7 +244,7 @@ public final class ChangeFollower {
       if (feed.getStatus().getPartlySeen().getPosition() >= partlySeen.getPosition()) {
         partlySeen = feed.getStatus().getPartlySeen();
       }
-      hasNews.signalAll();
+      hasChanges.signalAll();
     } finally {
       lock.unlock();
     }
@@ -328,7 +328,7 @@ public final class ChangeFollower {
     try {
       long left = limit.toNanos();
       while (left > 0 && !isDone.getAsBoolean()) {
-        left = hasNews.awaitNanos(left);
+        left = hasChanges.awaitNanos(left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * when they fill a command, or at once if a caller waits for a commit. While a {@link
  * JournalReplicator} serves the fsyncs, commands are only checkpoints, and are sent less often.
  *
- * <p>If the cluster has no space for an accepted entry, the queue <em>stalls</em>: it retries,
- * and meanwhile every wait fails with the cluster's error. Any other rejection of an accepted entry
+ * <p>If the cluster has no space for an accepted entry, the queue <em>stalls</em>: it retries, and
+ * meanwhile every wait fails with the cluster's error. Any other rejection of an accepted entry
  * fences the mount and fails the queue for good. Thread-safe; it calls nothing under its lock.
  */
 public final class ChangeQueue implements AutoCloseable {

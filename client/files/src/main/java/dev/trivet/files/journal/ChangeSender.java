@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.threads.Threads;
@@ -252,8 +251,7 @@ final class ChangeSender implements Runnable {
     }
     if (!isStalled) {
       isStalled = true;
-      LOG.warn("no space for accepted changes; retrying, and rejecting new ones",
-          rejection);
+      LOG.warn("no space for accepted changes; retrying, and rejecting new ones", rejection);
     }
     queue.fail(rejection, false);
     Thread.sleep(STALL_BACKOFF);

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Only simple commands go this way: they name no extent and are no checkpoint. For any other,
  * and after a rejection, the queue's thread closes the window and sends one command at a time.
  *
- * <p>Invariant: while the window is open, it has exactly the entries that were taken from the
- * queue and are not finished. Thread-safe.
+ * <p>Invariant: while the window is open, it has exactly the entries that were taken from the queue
+ * and are not finished. Thread-safe.
  */
 final class CommandWindow {
   /** Further entries wait, and then share a command. The cluster stores four outcomes. */

@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.holders.HolderNetwork;
 import java.nio.ByteBuffer;
@@ -76,9 +75,8 @@ final class HolderLink {
   }
 
   private void failed(AppendQuorum quorum, TrivetException cause) {
-    LOG.debug("{} has not stored a journal append: {}",
-        connection.memberName(),
-        cause.getMessage());
+    LOG.debug(
+        "{} has not stored a journal append: {}", connection.memberName(), cause.getMessage());
     isRejected = true;
     quorum.reset(holder);
   }

@@ -1,6 +1,5 @@
 package dev.trivet.files.journal;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.holders.HolderNetwork;
@@ -83,9 +82,7 @@ final class HolderLinks {
     try {
       add(endpoint, new HolderLink(network.connect(endpoint, CONNECT_LIMIT)));
     } catch (TrivetException e) {
-      LOG.debug("no journal connection to {}: {}",
-          endpoint,
-          e.getMessage());
+      LOG.debug("no journal connection to {}: {}", endpoint, e.getMessage());
     } finally {
       synchronized (this) {
         connecting.remove(endpoint);

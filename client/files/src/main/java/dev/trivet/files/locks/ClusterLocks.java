@@ -1,6 +1,5 @@
 package dev.trivet.files.locks;
 
-
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.changes.Changes;

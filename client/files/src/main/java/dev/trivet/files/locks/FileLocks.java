@@ -135,7 +135,7 @@ public final class FileLocks {
   }
 
   /**
-   * As the other, for a caller that may be released meanwhile.
+   * Like the other {@code tryLock}, for a caller that may be released meanwhile.
    *
    * @param isAbandoned if true once the lock is taken, the lock is given back
    */
@@ -182,7 +182,7 @@ public final class FileLocks {
     return lock(inode, wanted, isCancelled, () -> false);
   }
 
-  /** As the other, for a caller that may be released meanwhile. */
+  /** Like the other {@code lock}, for a caller that may be released meanwhile. */
   public boolean lock(
       long inode, ProcessLock wanted, BooleanSupplier isCancelled, BooleanSupplier isAbandoned)
       throws InterruptedException {

@@ -1,6 +1,5 @@
 package dev.trivet.files.session;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.session.RenewalAcknowledgements;
 import dev.trivet.client.internal.session.SessionCalls;
@@ -63,7 +62,8 @@ public record SessionCluster(VolumeSession session) implements Cluster, Metadata
   @Override
   public void fence(RuntimeException cause) {
     if (!session.isOver()) {
-      LOG.error("failed to commit accepted changes of volume {}: the mount is fenced",
+      LOG.error(
+          "failed to commit accepted changes of volume {}: the mount is fenced",
           session.volume(),
           cause);
       session.fence();

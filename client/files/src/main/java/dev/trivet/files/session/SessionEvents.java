@@ -1,6 +1,5 @@
 package dev.trivet.files.session;
 
-
 import dev.trivet.client.internal.session.SessionListener;
 import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.Outage;
@@ -82,21 +81,18 @@ record SessionEvents(String volume, DataPath data, Outage outage) implements Ses
     if (!outage.failed(SessionRetries.isOutage(error.code()) ? "unavailable" : error.code())) {
       return;
     }
-    LOG.warn("a renewal of volume {} failed: {}; retrying",
-        volume,
-        error.getMessage());
+    LOG.warn("a renewal of volume {} failed: {}; retrying", volume, error.getMessage());
   }
 
   @Override
   public void lost() {
-    LOG.error("the session of volume {} is over: a mount answers EIO from now on, and a Java file system needs a new session",
+    LOG.error(
+        "the session of volume {} is over: a mount returns EIO from now on, and a Java file system needs a new session",
         volume);
   }
 
   @Override
   public void closeFailed(TrivetException error) {
-    LOG.warn("volume {} becomes free when its session expires",
-        volume,
-        error);
+    LOG.warn("volume {} becomes free when its session expires", volume, error);
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -114,7 +113,8 @@ final class DelegationReturner {
       if (parts.cluster().isOver()) {
         return;
       }
-      LOG.warn("failed to commit all writes before a change of the volume's mounts or owners; retrying",
+      LOG.warn(
+          "failed to commit all writes before a change of the volume's mounts or owners; retrying",
           e);
       Thread.sleep(RETRY);
     }
@@ -144,7 +144,7 @@ final class DelegationReturner {
     grants.contended(recalled);
     newFiles.recalled(recalled);
     if (!recalled.stream().allMatch(ownership::owns)) {
-      // The return is in the queue already, or the response with the grant is still under way.
+      // The return is in the queue already, or the response with the grant is still in flight.
       var _ = unfinished.tryDrain();
     }
     unfinished.finishWriteBacks(
@@ -324,9 +324,7 @@ final class DelegationReturner {
     return kept;
   }
 
-  /**
-   * Fails if a kept file has just joined the queue, with an entry that only a lone mount makes.
-   */
+  /** Fails if a kept file has just joined the queue, with an entry that only a lone mount makes. */
   private boolean tryDisown(List<Long> kept) {
     synchronized (parts.cache()) {
       if (!kept.stream().allMatch(parts.cache()::isCommitted)) {

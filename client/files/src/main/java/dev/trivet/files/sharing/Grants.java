@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.common.BoundedMap;
 import dev.trivet.errors.TrivetException;
@@ -43,10 +42,10 @@ final class Grants {
   private static final Duration STREAK_GAP = Duration.ofSeconds(2);
 
   /** Replacing a file takes two changes, of it or its directory, and is not worth a grant. */
-  private static final int CHANGES_TO_ASK = 3;
+  private static final int CHANGES_TO_REQUEST = 3;
 
   /** After this many removals in a row, the rest of the directory's tree is likely to follow. */
-  private static final int REMOVALS_TO_ASK = 3;
+  private static final int REMOVALS_TO_REQUEST = 3;
 
   private static final int MAX_STREAKS = 256;
   private static final Duration IDLE = Duration.ofSeconds(1);
@@ -122,10 +121,10 @@ final class Grants {
     }
     Streak streak = new Streak(last.changes() + 1, isRemoval ? last.removals() + 1 : 0, now);
     streaks.putLast(inode, streak);
-    if (streak.removals() >= REMOVALS_TO_ASK) {
+    if (streak.removals() >= REMOVALS_TO_REQUEST) {
       wantedTree = inode;
       wakeUps.release();
-    } else if (streak.changes() >= CHANGES_TO_ASK
+    } else if (streak.changes() >= CHANGES_TO_REQUEST
         && wanted.size() < MAX_STREAKS
         && wanted.add(inode)) {
       wakeUps.release();
@@ -141,7 +140,7 @@ final class Grants {
     OfferInodes offer = takeWanted();
     try {
       if (offer.getInodesCount() > 0 || offer.getSubtree() != 0) {
-        ask(offer);
+        sendRequest(offer);
       }
     } catch (TrivetException e) {
       LOG.debug("failed to ask for delegations", e);
@@ -158,7 +157,7 @@ final class Grants {
     return offer;
   }
 
-  private void ask(OfferInodes offer) {
+  private void sendRequest(OfferInodes offer) {
     // This waits until all other mounts have acknowledged the offer.
     List<Long> offered =
         changes.make(() -> propose(Operation.newBuilder().setOfferInodes(offer))).getInodesList();
@@ -172,11 +171,11 @@ final class Grants {
       lost.add(offer.getSubtree());
     }
     contended(lost);
-    answered(offer);
+    onResponse(offer);
   }
 
   /** The changes that were proposed during a request are no reason for another. */
-  private synchronized void answered(OfferInodes offer) {
+  private synchronized void onResponse(OfferInodes offer) {
     for (long inode : offer.getInodesList()) {
       streaks.remove(inode);
       wanted.remove(inode);
@@ -189,11 +188,11 @@ final class Grants {
 
   private Decision propose(Operation.Builder request) {
     changes.ownership().awaitUnpaused(0);
-    boolean mayAsk =
+    boolean mayRequest =
         changes.status().getMayOwn()
             && !changes.ownership().ownsAll()
             && !isReturnFailing
             && cluster.nanoTime() - resumesNanos >= 0;
-    return mayAsk ? changes.propose(request) : Decision.ACCEPTED;
+    return mayRequest ? changes.propose(request) : Decision.ACCEPTED;
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.files.sharing;
 
-
 import com.google.common.collect.Lists;
 import com.google.common.collect.RangeSet;
 import dev.trivet.errors.ErrorCode;
@@ -100,7 +99,8 @@ final class UnfinishedReturns {
     Stall last = stalls.put(inode, new Stall(cause, parts.cluster().nanoTime()));
     hasNewStall |= last == null || last.cause() != cause;
     if (last == null && !parts.cluster().isOver()) {
-      LOG.warn("failed to store the changes of inode {}, so other mounts cannot use it; retrying: {}",
+      LOG.warn(
+          "failed to store the changes of inode {}, so other mounts cannot use it; retrying: {}",
           inode,
           failure.getMessage());
     }
@@ -130,9 +130,7 @@ final class UnfinishedReturns {
     }
   }
 
-  /**
-   * Repeats the returns that wait in a stalled queue, for the inodes that no entry there uses.
-   */
+  /** Repeats the returns that wait in a stalled queue, for the inodes that no entry there uses. */
   private void overtakeQueue(List<Long> appended, TrivetException stall) {
     List<Long> stored = new ArrayList<>();
     for (long inode : appended) {

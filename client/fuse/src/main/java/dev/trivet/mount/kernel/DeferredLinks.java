@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * A small FUSE file system of symbolic links to its parent directory. A program that follows a link
  * waits until that is opened or cancelled, for as long as it takes.
  *
- * <p>The directory is listed as empty, and everything but readlink(2) is answered at once. So
+ * <p>The directory is listed as empty, and everything but readlink(2) gets its response at once. So
  * programs that visit every mount, such as df, never wait. Thread-safe. Needs root.
  */
 public final class DeferredLinks implements AutoCloseable {

@@ -41,7 +41,7 @@ public final class Descriptor implements AutoCloseable {
 
   /**
    * Another channel of this FUSE connection. A response must go to the channel from which its
-   * request was read. When a channel is closed, the kernel fails its unanswered requests with
+   * request was read. When a channel is closed, the kernel fails its pending requests with
    * ECONNABORTED; the connection ends with its last channel.
    */
   Descriptor cloneFuseChannel() throws IOException {
@@ -50,7 +50,7 @@ public final class Descriptor implements AutoCloseable {
       long original = arena.allocateFrom(ValueLayout.JAVA_INT, number).address();
       int result = Libc.call("ioctl", clone.number, FUSE_DEV_IOC_CLONE, original);
       if (result == -Errno.ENOSYS) {
-        // QEMU's user-mode emulation lacks this call. With one channel, the unanswered requests
+        // QEMU's user-mode emulation lacks this call. With one channel, the pending requests
         // of a process that dies fail only when the connection ends.
         clone.close();
         return duplicate();

@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-
 import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import java.lang.foreign.Arena;
@@ -123,9 +122,7 @@ final class DirtyPages {
     if (errno != 0) {
       if (!isFailureLogged && !isClosed) {
         isFailureLogged = true;
-        LOG.warn("failed to write back the mapped files of {}: errno {}",
-            directory,
-            errno);
+        LOG.warn("failed to write back the mapped files of {}: errno {}", directory, errno);
       }
       return false;
     }

@@ -82,7 +82,7 @@ public final class FuseConnection implements AutoCloseable {
     return mount(directory, source, handler, MountOptions.DEFAULT);
   }
 
-  /** As the other, with options. */
+  /** Like the other {@code mount}, with options. */
   public static FuseConnection mount(
       Path directory, String source, RequestHandler handler, MountOptions options)
       throws IOException {
@@ -245,7 +245,7 @@ public final class FuseConnection implements AutoCloseable {
     ended.await();
   }
 
-  /** As the other; returns false if the limit passes first. */
+  /** Like the other {@code awaitUnmounted}; returns false if the limit passes first. */
   public boolean awaitUnmounted(Duration limit) throws InterruptedException {
     return ended.await(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
@@ -262,9 +262,7 @@ public final class FuseConnection implements AutoCloseable {
     if (isServed()) {
       int errno = Mounts.abort(directory);
       if (errno != 0) {
-        LOG.warn("{} is in use (errno {}): its users get errors from now on",
-            directory,
-            errno);
+        LOG.warn("{} is in use (errno {}): its users get errors from now on", directory, errno);
         Mounts.detach(directory);
       }
     }
@@ -297,9 +295,7 @@ public final class FuseConnection implements AutoCloseable {
     try {
       return Objects.equals(device, Mounts.deviceAt(directory));
     } catch (IOException e) {
-      LOG.warn("failed to read the mount table; assuming that {} is still mounted",
-          directory,
-          e);
+      LOG.warn("failed to read the mount table; assuming that {} is still mounted", directory, e);
       return true;
     }
   }

@@ -36,7 +36,7 @@ public final class FuseReplies {
     entry(out, stat, cacheSeconds, cacheSeconds);
   }
 
-  /** As the other, with separate cache times for the name and the attributes. */
+  /** Like the other {@code entry}, with separate cache times for the name and the attributes. */
   public static void entry(ByteBuffer out, Stat stat, int nameSeconds, int attributeSeconds) {
     out.putLong(stat.inode())
         .putLong(0) // Generation: inode numbers are never used again.

@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-
 import dev.trivet.common.Libc;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.callers.Caller;
@@ -37,23 +36,23 @@ public final class Request {
   private final MemorySegment state;
   private final MemorySegment in;
   private final ByteBuffer inBytes;
-  private final Answer longAnswer;
-  private final Answer shortAnswer;
-  private Answer response;
+  private final Response longResponse;
+  private final Response shortResponse;
+  private Response response;
   private int descriptor;
   private int sentErrno;
   private int sentBytes;
   private boolean isDeferred;
-  private final AtomicBoolean isAnswered = new AtomicBoolean();
+  private final AtomicBoolean hasResponse = new AtomicBoolean();
   private volatile CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
   private volatile Caller caller = new Caller();
 
   /** The buffer for a response: all of it, its header and its body. */
-  private record Answer(MemorySegment out, ByteBuffer header, ByteBuffer body) {
-    private static Answer in(MemorySegment out) {
+  private record Response(MemorySegment out, ByteBuffer header, ByteBuffer body) {
+    private static Response in(MemorySegment out) {
       ByteBuffer bytes = out.asByteBuffer().order(ByteOrder.nativeOrder());
       int bodyBytes = bytes.capacity() - OUT_HEADER_BYTES;
-      return new Answer(
+      return new Response(
           out, bytes, bytes.slice(OUT_HEADER_BYTES, bodyBytes).order(ByteOrder.nativeOrder()));
     }
   }
@@ -72,21 +71,21 @@ public final class Request {
     state = arena.allocate(Libc.CALL_STATE);
     in = buffer;
     inBytes = in.asByteBuffer().order(ByteOrder.nativeOrder());
-    longAnswer = Answer.in(in.asSlice(LONGEST_SHORT_BYTES));
-    shortAnswer = Answer.in(arena.allocate(SHORT_RESPONSE_BYTES, 8));
-    response = longAnswer;
+    longResponse = Response.in(in.asSlice(LONGEST_SHORT_BYTES));
+    shortResponse = Response.in(arena.allocate(SHORT_RESPONSE_BYTES, 8));
+    response = longResponse;
   }
 
   /** Blocks until the kernel has a request; returns its length or {@code -errno}. */
   long receive(int fromDescriptor) {
     descriptor = fromDescriptor;
-    isAnswered.set(false);
+    hasResponse.set(false);
     sentErrno = Errno.EINTR;
     isDeferred = false;
     abandoned = new CompletableFuture<>();
     caller = new Caller();
     long length = DeviceCalls.read(state, fromDescriptor, in, in.byteSize());
-    response = length > LONGEST_SHORT_BYTES ? shortAnswer : longAnswer;
+    response = length > LONGEST_SHORT_BYTES ? shortResponse : longResponse;
     return length;
   }
 
@@ -95,8 +94,8 @@ public final class Request {
     return caller;
   }
 
-  boolean isAnswered() {
-    return isAnswered.get();
+  boolean hasResponse() {
+    return hasResponse.get();
   }
 
   /** 0 after a success, and EINTR if the handler's response was discarded. */
@@ -156,7 +155,7 @@ public final class Request {
    * method that another thread may call.
    */
   synchronized void abandon(int errno) {
-    if (isAnswered.getAndSet(true)) {
+    if (hasResponse.getAndSet(true)) {
       return;
     }
     abandoned.complete(true);
@@ -189,7 +188,7 @@ public final class Request {
 
   /** False if the request was abandoned first. */
   private synchronized boolean claimResponse() {
-    isAnswered.set(true);
+    hasResponse.set(true);
     return !isAbandoned();
   }
 
@@ -290,7 +289,8 @@ public final class Request {
     long result = DeviceCalls.write(state, descriptor, response.out(), length);
     // ENOENT: the request was interrupted or aborted; ENODEV: unmounted meanwhile.
     if (result < 0 && result != -Errno.ENOENT && result != -Errno.ENODEV) {
-      LOG.error("the kernel refused the answer to opcode {}: errno {}, length {}",
+      LOG.error(
+          "the kernel rejected the response to opcode {}: errno {}, length {}",
           opcode(),
           -result,
           length);

@@ -1,6 +1,5 @@
 package dev.trivet.mount.kernel;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.callers.Caller;
@@ -425,9 +424,7 @@ final class RequestReaders {
       return;
     }
     if (errno != Errno.ENODEV) {
-      LOG.error("reading /dev/fuse for {} failed: errno {}",
-          directory,
-          errno);
+      LOG.error("reading /dev/fuse for {} failed: errno {}", directory, errno);
     }
     try {
       stop();
@@ -462,13 +459,10 @@ final class RequestReaders {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      LOG.error("opcode {} on inode {} failed",
-          request.opcode(),
-          request.node(),
-          e);
+      LOG.error("opcode {} on inode {} failed", request.opcode(), request.node(), e);
     } finally {
       running.end(request);
-      if (!request.isAnswered()) {
+      if (!request.hasResponse()) {
         request.sendError(Errno.EIO);
       }
       statistics.record(request, System.nanoTime() - startNanos);

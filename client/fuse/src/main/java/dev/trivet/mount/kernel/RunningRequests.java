@@ -150,7 +150,7 @@ final class RunningRequests {
     watch(() -> {});
   }
 
-  /** As the other, and runs a task after each check. */
+  /** Like the other {@code watch}, and runs a task after each check. */
   void watch(Runnable task) {
     try {
       while (true) {

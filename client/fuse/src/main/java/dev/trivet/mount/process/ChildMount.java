@@ -1,6 +1,5 @@
 package dev.trivet.mount.process;
 
-
 import com.google.common.collect.Queues;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -137,9 +136,7 @@ public final class ChildMount implements ServedMount {
         var _ = reports.offer(report);
       }
     } catch (IOException e) {
-      LOG.warn("failed to read from the process that serves {}",
-          mountpoint,
-          e);
+      LOG.warn("failed to read from the process that serves {}", mountpoint, e);
     } finally {
       finish();
     }
@@ -157,7 +154,8 @@ public final class ChildMount implements ServedMount {
     ended.countDown();
     var _ = reports.offer(latest);
     if (hasDied) {
-      LOG.error("the process that served {} exited with code {}; writes that were not synced may be lost",
+      LOG.error(
+          "the process that served {} exited with code {}; writes that were not synced may be lost",
           mountpoint,
           exitCode);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.mount.process;
 
-
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -64,7 +64,7 @@ final class FileRequests {
   }
 
   /** Returns true if the request only serves to drop pages, and has its reply. */
-  boolean answerForPages(FileSystem files, Request request) {
+  boolean respondForPages(FileSystem files, Request request) {
     return sharing != null && sharing.pages().answer(files, request);
   }
 

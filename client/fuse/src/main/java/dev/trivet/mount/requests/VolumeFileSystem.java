@@ -1,6 +1,5 @@
 package dev.trivet.mount.requests;
 
-
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -183,12 +182,9 @@ public final class VolumeFileSystem implements RequestHandler {
     int errno;
     try {
       change = beginChange(files, request);
-      errno = answer(files, request, hasMappedPages) ? 0 : Errno.ENOSYS;
+      errno = response(files, request, hasMappedPages) ? 0 : Errno.ENOSYS;
     } catch (TrivetException e) {
-      LOG.debug("opcode {} on inode {}",
-          request.opcode(),
-          request.node(),
-          e);
+      LOG.debug("opcode {} on inode {}", request.opcode(), request.node(), e);
       errno = errno(e.code());
     } catch (ErrnoException e) {
       errno = forProgram(e.errno());
@@ -283,11 +279,11 @@ public final class VolumeFileSystem implements RequestHandler {
   }
 
   /** Fills in the request's reply. Returns false if the request is not supported. */
-  private boolean answer(FileSystem files, Request request, boolean hasMappedPages) {
+  private boolean response(FileSystem files, Request request, boolean hasMappedPages) {
     if (session.isOver() && !Opcode.isClose(request.opcode())) {
       return false;
     }
-    if (bytes.answerForPages(files, request)) {
+    if (bytes.respondForPages(files, request)) {
       return true;
     }
     switch (request.opcode()) {

@@ -1,6 +1,5 @@
 package dev.trivet.mount.shared;
 
-
 import dev.trivet.errors.Errno;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
@@ -274,7 +273,8 @@ public final class KernelPages {
       return true;
     }
     if (!isFailing && !isClosed) {
-      LOG.warn("failed to open inode {} through {} with /bin/sh; open files may show outdated data, and"
+      LOG.warn(
+          "failed to open inode {} through {} with /bin/sh; open files may show outdated data, and"
               + " locks fail",
           inode,
           connected.channel().directory());

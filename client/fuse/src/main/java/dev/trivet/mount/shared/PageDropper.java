@@ -281,7 +281,7 @@ final class PageDropper {
    * size before it drops the last page, and meanwhile a reader would get the zeros beyond the old
    * end.
    *
-   * <p>This affects every response that is under way, so it is left out while another drop fetches
+   * <p>This affects every response that is in flight, so it is left out while another drop fetches
    * the size for a lock.
    */
   private synchronized void keepSize(long inode) {

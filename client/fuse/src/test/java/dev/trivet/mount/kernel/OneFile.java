@@ -42,7 +42,7 @@ final class OneFile implements RequestHandler {
         return;
       }
     }
-    if (!request.isAnswered()) {
+    if (!request.hasResponse()) {
       request.send();
     }
   }

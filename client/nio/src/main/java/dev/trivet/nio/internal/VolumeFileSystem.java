@@ -81,9 +81,7 @@ final class VolumeFileSystem extends FileSystem {
       volume.sync(EXIT_WAIT);
     } catch (IOException e) {
       if (isOpen) {
-        LOG.error("failed to store all changes of the volume {} before exiting",
-            volume.name(),
-            e);
+        LOG.error("failed to store all changes of the volume {} before exiting", volume.name(), e);
       }
     }
   }

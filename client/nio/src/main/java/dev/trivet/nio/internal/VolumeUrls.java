@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal;
 
-
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

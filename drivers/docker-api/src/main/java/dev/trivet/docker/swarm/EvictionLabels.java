@@ -24,7 +24,10 @@ public final class EvictionLabels {
     return server.labels().containsKey(PAUSED);
   }
 
-  /** Whether swarm hears the server although it does not respond to the managers' probes. */
+  /**
+   * Whether swarm gets the server's heartbeats although it does not respond to the managers'
+   * probes.
+   */
   public static boolean isHidden(SwarmNode server) {
     return server.labels().containsKey(HIDDEN);
   }

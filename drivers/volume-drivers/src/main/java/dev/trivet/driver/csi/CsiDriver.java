@@ -63,7 +63,7 @@ public final class CsiDriver implements AutoCloseable {
    * take over from a running driver.
    *
    * @param client stays the caller's
-   * @param kubernetes is asked whether the pods on a volume still exist; null to ask nobody
+   * @param kubernetes is asked whether the pods on a volume still exist; null to skip that check
    * @param takesOver whether to replace a running driver
    * @return null if a driver is running that is not to be replaced
    */

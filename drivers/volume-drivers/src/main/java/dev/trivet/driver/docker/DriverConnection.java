@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import com.google.gson.JsonParseException;
 import dev.trivet.docker.http.Json;
 import io.netty.buffer.Unpooled;
@@ -60,8 +59,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
 
   @Override
   public void exceptionCaught(ChannelHandlerContext connection, Throwable cause) {
-    LOG.debug("a connection from Docker failed",
-        cause);
+    LOG.debug("a connection from Docker failed", cause);
     var _ = connection.close();
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import dev.trivet.driver.docker.keeper.KeeperClient;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.mount.ResumableMount;
@@ -147,9 +146,7 @@ final class KernelMount implements OpenMount {
         mount.suspend();
       }
     } catch (IOException e) {
-      LOG.error("failed to hand over the mount of volume {}",
-          names.volume(),
-          e);
+      LOG.error("failed to hand over the mount of volume {}", names.volume(), e);
       keeper.drop(names.queue());
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import dev.trivet.client.TrivetClient;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.keeper.KeeperClient;
@@ -73,7 +72,8 @@ final class KernelMounts implements MountOpener {
       ResumableMount mount = ResumableMount.resume(client, place, budget, anchor, queue);
       return new KernelMount(names, place, mount, keeper);
     } catch (IOException | RuntimeException e) {
-      LOG.error("cannot resume the mount of volume {}; its containers get errors until they restart: {}",
+      LOG.error(
+          "cannot resume the mount of volume {}; its containers get errors until they restart: {}",
           names.volume(),
           e.getMessage());
       keeper.drop(names.anchor());
@@ -104,8 +104,7 @@ final class KernelMounts implements MountOpener {
     if (errno != 0) {
       throw new IOException("cannot detach the old mount " + stale + ": errno " + errno);
     }
-    LOG.info("detached {}, which an earlier process left",
-        stale);
+    LOG.info("detached {}, which an earlier process left", stale);
   }
 
   @Override

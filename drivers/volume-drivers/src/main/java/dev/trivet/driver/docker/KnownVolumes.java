@@ -59,9 +59,7 @@ final class KnownVolumes implements AutoCloseable {
     } catch (NoSuchFileException _) {
       return new KnownVolumes(file, List.of());
     } catch (IOException e) {
-      LOG.warn("cannot read the known volume names from {}: {}",
-          file,
-          e.toString());
+      LOG.warn("cannot read the known volume names from {}: {}", file, e.toString());
       return new KnownVolumes(file, List.of());
     }
   }
@@ -82,9 +80,7 @@ final class KnownVolumes implements AutoCloseable {
         isDirty = true;
       } else if (!isLimitReported) {
         isLimitReported = true;
-        LOG.warn("the driver remembers at most {} volume names; {} is left out",
-            MAX_NAMES,
-            name);
+        LOG.warn("the driver remembers at most {} volume names; {} is left out", MAX_NAMES, name);
       }
     }
     // Also retries a write that failed.
@@ -123,9 +119,7 @@ final class KnownVolumes implements AutoCloseable {
       }
       if (!isFailureReported) {
         isFailureReported = true;
-        LOG.warn("cannot save the known volume names to {}: {}",
-            file,
-            e.toString());
+        LOG.warn("cannot save the known volume names to {}: {}", file, e.toString());
       }
     }
   }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.driver.docker.keeper.KeeperClient;
@@ -90,8 +89,7 @@ final class MountHandover {
             .toList();
     threads.forEach(Uninterruptibles::joinUninterruptibly);
     if (!threads.isEmpty()) {
-      LOG.info("left {} mounts to the next driver",
-          threads.size());
+      LOG.info("left {} mounts to the next driver", threads.size());
     }
   }
 }

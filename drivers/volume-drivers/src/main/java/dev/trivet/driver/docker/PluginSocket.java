@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import dev.trivet.errors.ErrorCode;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;

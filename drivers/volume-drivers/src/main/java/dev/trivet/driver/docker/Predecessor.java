@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import dev.trivet.client.TrivetClient;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
@@ -55,8 +54,7 @@ final class Predecessor {
       if (ACCEPTED.equals(obstacle)) {
         return;
       }
-      LOG.warn("cannot take over from the running driver yet: {}",
-          obstacle);
+      LOG.warn("cannot take over from the running driver yet: {}", obstacle);
       try {
         Thread.sleep(BACKOFF);
       } catch (InterruptedException e) {

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker;
 
-
 import dev.trivet.docker.model.MountSpec;
 import dev.trivet.docker.model.Task;
 import dev.trivet.driver.docker.failover.LostServers;
@@ -107,8 +106,7 @@ public final class VolumeOptions {
       return isFinal ? Result.APPLIED : Result.POSTPONED;
     }
     if (changesSettings) {
-      LOG.info("applied the changed options of volume {}",
-          update.getName());
+      LOG.info("applied the changed options of volume {}", update.getName());
     }
     return update.hasShared() ? Result.NEEDS_NEW_MOUNT : Result.APPLIED;
   }

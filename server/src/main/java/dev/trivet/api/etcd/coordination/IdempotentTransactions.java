@@ -65,7 +65,7 @@ final class IdempotentTransactions {
     }
     RequestId number = last.toBuilder().setSequence(last.getSequence() + 1).build();
     try {
-      return RequestIds.call(number, () -> untilAnswered(request));
+      return RequestIds.call(number, () -> retryUntilDecided(request));
     } finally {
       free.addFirst(number);
     }
@@ -76,7 +76,7 @@ final class IdempotentTransactions {
     return code.isTransient() && code != ErrorCode.STOPPING;
   }
 
-  private Answer untilAnswered(TxnRequest request) {
+  private Answer retryUntilDecided(TxnRequest request) {
     long begin = System.nanoTime();
     boolean isNew = true;
     while (true) {

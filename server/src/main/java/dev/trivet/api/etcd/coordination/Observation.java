@@ -44,7 +44,7 @@ final class Observation {
       long revision = found.getHeader().getRevision();
       KeyValue leader = found.getKvsCount() > 0 ? found.getKvs(0) : awaitFirst(name, revision + 1);
       if (leader != null) {
-        tell(leader, Math.max(revision, leader.getModRevision()), to);
+        report(leader, Math.max(revision, leader.getModRevision()), to);
         follow(leader.getKey(), Math.max(revision, leader.getModRevision()) + 1, to);
       }
     }
@@ -68,12 +68,12 @@ final class Observation {
       for (Event event = events.next();
           event != null && event.getType() == Event.EventType.PUT;
           event = events.next()) {
-        tell(event.getKv(), event.getKv().getModRevision(), to);
+        report(event.getKv(), event.getKv().getModRevision(), to);
       }
     }
   }
 
-  private void tell(KeyValue leader, long revision, Consumer<LeaderResponse> to) {
+  private void report(KeyValue leader, long revision, Consumer<LeaderResponse> to) {
     to.accept(LeaderResponse.newBuilder().setHeader(headers.of(revision)).setKv(leader).build());
   }
 }

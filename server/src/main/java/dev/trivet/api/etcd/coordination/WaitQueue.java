@@ -1,6 +1,5 @@
 package dev.trivet.api.etcd.coordination;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.errors.ErrorCode;
@@ -149,8 +148,8 @@ final class WaitQueue {
             .addFailure(put)
             .addFailure(range(first(name)))
             .build();
-    IdempotentTransactions.Answer answer = inOwnTime(() -> sure.make(request));
-    TxnResponse taken = answer.response();
+    IdempotentTransactions.Answer reply = inOwnTime(() -> sure.make(request));
+    TxnResponse taken = reply.response();
     KeyValue first = taken.getResponses(1).getResponseRange().getKvs(0);
     KeyValue before = taken.getResponses(0).getResponsePut().getPrevKv();
     long created =
@@ -160,7 +159,7 @@ final class WaitQueue {
         created,
         lease,
         before.getModRevision(),
-        answer.isNew() && first.getCreateRevision() == created,
+        reply.isNew() && first.getCreateRevision() == created,
         taken.getHeader());
   }
 
@@ -230,8 +229,7 @@ final class WaitQueue {
       leaveUntouched(key, revision);
       return true;
     } catch (TrivetException e) {
-      LOG.debug("a place in a line was not given up",
-          e);
+      LOG.debug("a place in a line was not given up", e);
       return !IdempotentTransactions.isRetriable(e.code());
     }
   }
@@ -305,8 +303,7 @@ final class WaitQueue {
           try {
             step.run();
           } catch (RuntimeException e) {
-            LOG.debug("A place in a line was not given up, its lease will",
-                e);
+            LOG.debug("A place in a line was not given up, its lease will", e);
           }
         });
   }

@@ -70,11 +70,12 @@ final class CoalescedWrites extends ChannelOutboundHandlerAdapter {
       List<ChannelPromise> waiting = List.copyOf(promises);
       gathered = null;
       promises.clear();
-      var _ = context.write(all, context.newPromise().addListener(done -> tell(waiting, done)));
+      var _ =
+          context.write(all, context.newPromise().addListener(done -> completeAll(waiting, done)));
     }
   }
 
-  private static void tell(List<ChannelPromise> waiting, Future<?> written) {
+  private static void completeAll(List<ChannelPromise> waiting, Future<?> written) {
     Throwable failure = written.cause();
     for (ChannelPromise promise : waiting) {
       var _ = failure == null ? promise.trySuccess() : promise.tryFailure(failure);

@@ -1,6 +1,5 @@
 package dev.trivet.api.port.grpc;
 
-
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -88,9 +87,7 @@ public final class Encryption implements InternalProtocolNegotiator.ProtocolNego
         case ProtocolNegotiationEvent negotiation -> ready = negotiation;
         case SslHandshakeCompletionEvent done when done.isSuccess() -> begin(context);
         case SslHandshakeCompletionEvent done -> {
-          LOG.debug("no TLS with {}",
-              context.channel(),
-              done.cause());
+          LOG.debug("no TLS with {}", context.channel(), done.cause());
           var _ = context.close();
         }
         default -> super.userEventTriggered(context, event);

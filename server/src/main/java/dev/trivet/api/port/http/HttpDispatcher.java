@@ -1,6 +1,5 @@
 package dev.trivet.api.port.http;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.RequestMemory;
 import dev.trivet.api.edge.Statuses;
@@ -75,9 +74,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
       });
     } catch (RejectedExecutionException e) {
       memory.close();
-      LOG.debug("the port is closing; dropping the request for {}",
-          call.path(),
-          e);
+      LOG.debug("the port is closing; dropping the request for {}", call.path(), e);
       exchange.abort();
     }
   }

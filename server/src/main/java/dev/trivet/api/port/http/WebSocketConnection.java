@@ -1,6 +1,5 @@
 package dev.trivet.api.port.http;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.api.port.limits.OutboundLimits;
 import io.grpc.Attributes;
@@ -58,8 +57,8 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
   @Override
   protected void channelRead0(ChannelHandlerContext there, WebSocketFrame frame) {
     switch (frame) {
-      case TextWebSocketFrame text -> hear(text);
-      case BinaryWebSocketFrame binary -> hear(binary);
+      case TextWebSocketFrame text -> receive(text);
+      case BinaryWebSocketFrame binary -> receive(binary);
       case PingWebSocketFrame ping -> {
         var _ = there.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
       }
@@ -71,7 +70,7 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
     }
   }
 
-  private void hear(WebSocketFrame frame) {
+  private void receive(WebSocketFrame frame) {
     isReading = false;
     listener.onPiece(ByteString.copyFrom(frame.content().nioBuffer()));
   }
@@ -115,9 +114,7 @@ final class WebSocketConnection extends SimpleChannelInboundHandler<WebSocketFra
 
   @Override
   public void exceptionCaught(ChannelHandlerContext there, Throwable cause) {
-    LOG.debug("WebSocket {} closed",
-        there.channel(),
-        cause);
+    LOG.debug("WebSocket {} closed", there.channel(), cause);
     var _ = there.close();
   }
 

@@ -1,6 +1,5 @@
 package dev.trivet.api.port.limits;
 
-
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -76,7 +75,8 @@ public final class OutboundLimits {
   private void evict() {
     List<Usage> victims = selectVictims();
     if (!victims.isEmpty()) {
-      LOG.warn("closing {} connections whose clients do not read their responses, the first from {}",
+      LOG.warn(
+          "closing {} connections whose clients do not read their responses, the first from {}",
           victims.size(),
           victims.getFirst().share().channel.remoteAddress());
       victims.forEach(victim -> victim.share().disconnect());

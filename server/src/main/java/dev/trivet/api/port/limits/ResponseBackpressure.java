@@ -124,7 +124,7 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
     private long own;
 
     private boolean hasEnded;
-    private volatile boolean isRefused;
+    private volatile boolean isRejected;
 
     CountedCall(ServerCall<Q, A> call, AtomicLong waiting) {
       super(call);
@@ -135,7 +135,7 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
     public void sendMessage(A message) {
       int size = message instanceof MessageLite answer ? answer.getSerializedSize() : 0;
       if (size > SMALL_BYTES && !reserve(size)) {
-        isRefused = true;
+        isRejected = true;
         boolean isRead = reads.contains(getMethodDescriptor().getFullMethodName());
         ResponseBackpressure.close(
             delegate(), isRead ? ErrorCode.TOO_MANY_REQUESTS : ErrorCode.OUTCOME_UNKNOWN);
@@ -146,7 +146,7 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (!isRefused) {
+      if (!isRejected) {
         super.close(status, trailers);
       }
     }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * are too many ranges. A holder is a snapshot's generation or one of the constants.
  */
 final class ExtentHolders {
-  static final long NOBODY = 0;
+  static final long NO_HOLDER = 0;
   static final long SEVERAL_SNAPSHOTS = -1;
   private static final long LIVE = -2;
 
@@ -91,11 +91,11 @@ final class ExtentHolders {
   }
 
   private void visit(ExtentId extent, Visitor visitor) {
-    long holder = NOBODY;
+    long holder = NO_HOLDER;
     long from = 0;
     for (Map.Entry<Position, Long> range :
         ranges.subMap(new Position(extent, 0), new Position(extent, Long.MAX_VALUE)).entrySet()) {
-      if (holder != NOBODY && holder != LIVE) {
+      if (holder != NO_HOLDER && holder != LIVE) {
         visitor.accept(holder, range.getKey().offset() - from);
       }
       holder = range.getValue();
@@ -120,7 +120,7 @@ final class ExtentHolders {
     while (ranges.size() > maxRanges) {
       ranges.remove(ranges.lastKey());
       Position last = ranges.lastKey();
-      ranges.put(last, NOBODY);
+      ranges.put(last, NO_HOLDER);
       references.tailMap(last.extent(), false).clear();
       end = last;
     }
@@ -135,14 +135,14 @@ final class ExtentHolders {
 
   private void splitAt(Position position) {
     Map.Entry<Position, Long> before = ranges.floorEntry(position);
-    ranges.put(position, before == null ? NOBODY : before.getValue());
+    ranges.put(position, before == null ? NO_HOLDER : before.getValue());
   }
 
   private static long both(long first, long second) {
-    if (first == NOBODY || first == second) {
+    if (first == NO_HOLDER || first == second) {
       return second;
     }
-    if (second == NOBODY) {
+    if (second == NO_HOLDER) {
       return first;
     }
     return first == LIVE || second == LIVE ? LIVE : SEVERAL_SNAPSHOTS;

@@ -93,7 +93,7 @@ public final class SnapshotSpace {
         Slice slice = parse(cursor.value());
         if (slice.hasExtent()) {
           holders.addSaved(slice, holder);
-        } else if (countsInline && holder != ExtentHolders.NOBODY) {
+        } else if (countsInline && holder != ExtentHolders.NO_HOLDER) {
           count(holder, slice.getInline().size());
         }
         previous = key;
@@ -127,7 +127,7 @@ public final class SnapshotSpace {
     byte[] rowKey = RowKeys.rowKeyOf(savedKey);
     Map.Entry<Long, VolumeSnapshot> newest = snapshots.floorEntry(RowKeys.generationOf(savedKey));
     if (newest == null || !isServed(newest.getValue(), rowKey, servedUpTo)) {
-      return ExtentHolders.NOBODY;
+      return ExtentHolders.NO_HOLDER;
     }
     Map.Entry<Long, VolumeSnapshot> older = snapshots.lowerEntry(newest.getKey());
     return older != null && isServed(older.getValue(), rowKey, servedUpTo)

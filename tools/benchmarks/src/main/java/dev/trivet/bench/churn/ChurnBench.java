@@ -27,7 +27,7 @@ public final class ChurnBench {
   private static final long PREPARE_SECONDS = 60;
   private static final int SLOWEST_CREATED_PER_SECOND = 20;
   private static final Duration MINUTE = Duration.ofMinutes(1);
-  private static final Duration TOLD_WITHIN = Duration.ofSeconds(20);
+  private static final Duration EVENT_TIMEOUT = Duration.ofSeconds(20);
   private static final double BYTES_PER_MIB = 1 << 20;
 
   private final ChurnLoad load;
@@ -85,7 +85,7 @@ public final class ChurnBench {
             connections.next(),
             KVGrpc.getDeleteRangeMethod(),
             request,
-            answer -> revision.complete(answer.getHeader().getRevision()),
+            response -> revision.complete(response.getHeader().getRevision()),
             failure -> revision.completeExceptionally(ErrorCode.UNREACHABLE.exception(failure))));
     try {
       return revision.get(PREPARE_SECONDS, TimeUnit.SECONDS);
@@ -130,7 +130,7 @@ public final class ChurnBench {
       connections.every(MINUTE.dividedBy(load.listsPerMinute()), lists::begin);
     }
     if (load.progressEvery().isPositive()) {
-      connections.every(load.progressEvery(), () -> watchers.forEach(Watcher::askProgress));
+      connections.every(load.progressEvery(), () -> watchers.forEach(Watcher::requestProgress));
     }
   }
 
@@ -169,7 +169,7 @@ public final class ChurnBench {
   /** Waits for the writes in flight, and for the watchers to receive their events. */
   private void end() throws InterruptedException {
     wire.execute(writers::stop);
-    wire.await(this::isOver, TOLD_WITHIN);
+    wire.await(this::isOver, EVENT_TIMEOUT);
     wire.execute(this::stop);
   }
 
@@ -180,14 +180,14 @@ public final class ChurnBench {
   private void stop() {
     connections.stop();
     if (!writers.isQuiet()) {
-      tally.failed("writes got no response within " + TOLD_WITHIN);
+      tally.failed("writes got no response within " + EVENT_TIMEOUT);
     }
     for (Watcher watcher : watchers) {
       if (!watcher.hasAll()) {
         tally.violated(
             new Violation(
                 Violation.Kind.MISSED,
-                "a watcher did not receive all writes within " + TOLD_WITHIN + " of the end"));
+                "a watcher did not receive all writes within " + EVENT_TIMEOUT + " of the end"));
       }
     }
   }

@@ -64,7 +64,7 @@ public record ChurnVerdict(
 
   /** 0 if there is none. */
   private static double median(List<ChurnSample> samples, ToDoubleFunction<ChurnSample> figure) {
-    double[] figures = samples.stream().mapToDouble(figure).toArray();
-    return figures.length == 0 ? 0 : Quantiles.median().computeInPlace(figures);
+    double[] values = samples.stream().mapToDouble(figure).toArray();
+    return values.length == 0 ? 0 : Quantiles.median().computeInPlace(values);
   }
 }

@@ -33,8 +33,8 @@ final class Compactor {
             .setKey(NOTE)
             .setValue(ByteString.copyFromUtf8(Long.toString(before)))
             .build(),
-        answer -> {
-          revision = answer.getHeader().getRevision();
+        response -> {
+          revision = response.getHeader().getRevision();
           compactTo(before);
         },
         this::failed);

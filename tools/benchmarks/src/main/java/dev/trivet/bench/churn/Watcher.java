@@ -75,7 +75,7 @@ final class Watcher implements Receiver {
         .toByteArray();
   }
 
-  void askProgress() {
+  void requestProgress() {
     if (call != null && isWatching) {
       call.send(PROGRESS);
     }

@@ -98,7 +98,7 @@ final class BenchChurnCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "DIR",
       description = "Local data directories whose size is reported.")
-  private List<Path> folders = List.of();
+  private List<Path> directories = List.of();
 
   @Option(
       names = "--max-growth",
@@ -124,7 +124,7 @@ final class BenchChurnCommand implements Callable<Integer> {
             BenchOptions.duration(compactEvery),
             BenchOptions.duration(progressEvery),
             BenchOptions.duration(sampleEvery),
-            folders,
+            directories,
             options.timing());
     if (maxGrowth > 0) {
       load.requireGrowth();

@@ -139,7 +139,7 @@ final class ClusterAddCommand extends ClientAction {
   /** Promotion is idempotent, so all transient errors are retried. */
   private MembersResponse promote(Cluster cluster) throws InterruptedException {
     Deadline deadline = Deadline.after(CATCH_UP_MINUTES, TimeUnit.MINUTES);
-    String told = "";
+    String printed = "";
     FetchProgress progress = new FetchProgress();
     while (true) {
       try {
@@ -164,9 +164,9 @@ final class ClusterAddCommand extends ClientAction {
               e);
         }
         String why = String.valueOf(e.getMessage());
-        if (e.code() != ErrorCode.LEARNER_NOT_READY && !why.equals(told)) {
+        if (e.code() != ErrorCode.LEARNER_NOT_READY && !why.equals(printed)) {
           output.hint("waiting: " + why);
-          told = why;
+          printed = why;
         }
       }
       Thread.sleep(PAUSE_MILLIS);

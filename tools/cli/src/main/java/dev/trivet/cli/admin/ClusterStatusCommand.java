@@ -60,11 +60,11 @@ final class ClusterStatusCommand extends ClientAction {
     if (waitSeconds == 0) {
       print(client.cluster().status());
     } else {
-      awaitWhole(client);
+      awaitHealthy(client);
     }
   }
 
-  private void awaitWhole(TrivetClient client) throws InterruptedException {
+  private void awaitHealthy(TrivetClient client) throws InterruptedException {
     Deadline deadline = Deadline.after(waitSeconds, TimeUnit.SECONDS);
     long sinceIndex = 0;
     while (true) {

@@ -38,7 +38,7 @@ public final class DoctorCommand extends ClientAction {
       description =
           "Directory whose disk is measured, normally a node's data directory (default:"
               + " ${DEFAULT-VALUE}).")
-  private Path folder = Path.of(".");
+  private Path directory = Path.of(".");
 
   @Option(
       names = "--bundle",
@@ -55,7 +55,7 @@ public final class DoctorCommand extends ClientAction {
     List<Check> checks = new ArrayList<>();
     checks.add(MachineChecks.java());
     checks.add(MachineChecks.fuse());
-    checks.add(MachineChecks.disk(folder.toAbsolutePath().normalize()));
+    checks.add(MachineChecks.disk(directory.toAbsolutePath().normalize()));
     checks.addAll(NodeChecks.of(connection.endpoints(), connection::connect));
     checks.forEach(this::print);
     if (bundleFile != null) {

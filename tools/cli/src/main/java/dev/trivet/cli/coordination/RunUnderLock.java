@@ -125,10 +125,10 @@ final class RunUnderLock implements AutoCloseable {
   TrivetException hold(CompletableFuture<TrivetException> lost) throws InterruptedException {
     // The future fails on release. During this wait only the hook releases, and then no error
     // should be reported, because the process is exiting.
-    CompletableFuture<TrivetException> news =
+    CompletableFuture<TrivetException> event =
         lost.exceptionallyCompose(_ -> new CompletableFuture<>());
     try {
-      return lost(news.get());
+      return lost(event.get());
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }

@@ -33,10 +33,10 @@ public final class NodeChecks {
     Set<String> clusters = new HashSet<>();
     Set<String> versions = new HashSet<>();
     Map<String, ClusterStatusResponse> bestViews = new LinkedHashMap<>();
-    List<Background<Answer>> responses =
+    List<Background<Response>> responses =
         endpoints.stream().map(endpoint -> Background.start(() -> ask(endpoint, connect))).toList();
     for (int i = 0; i < responses.size(); i++) {
-      Answer response = responses.get(i).await();
+      Response response = responses.get(i).await();
       checks.addAll(response.checks);
       if (response.isGiven()) {
         if (clusters.add(response.status.getClusterId())) {
@@ -65,17 +65,17 @@ public final class NodeChecks {
     return checks;
   }
 
-  private static Answer ask(String endpoint, Function<String, TrivetClient> connect) {
+  private static Response ask(String endpoint, Function<String, TrivetClient> connect) {
     String subject = "node " + endpoint;
     try (TrivetClient client = connect.apply(endpoint)) {
       client.cluster().status(); // The first call also connects: the second one is timed.
       long before = System.currentTimeMillis();
       ClusterStatusResponse status = client.cluster().status();
       long after = System.currentTimeMillis();
-      return new Answer(
+      return new Response(
           status, List.of(state(subject, status), clock(subject, status, before, after)));
     } catch (TrivetException e) {
-      return new Answer(
+      return new Response(
           ClusterStatusResponse.getDefaultInstance(),
           List.of(Check.fail(subject, String.valueOf(e.getMessage()), e.code().nextStep())));
     }
@@ -116,7 +116,7 @@ public final class NodeChecks {
   }
 
   /** A node's status, or the default instance if it did not respond, and the resulting checks. */
-  private record Answer(ClusterStatusResponse status, List<Check> checks) {
+  private record Response(ClusterStatusResponse status, List<Check> checks) {
     boolean isGiven() {
       return !status.getAnsweringMember().isEmpty();
     }

@@ -25,8 +25,8 @@ final class Confirmation {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "there is no terminal to ask on, so confirm with --yes: " + question);
     }
-    String answer = console.readLine("%s [y/N] ", question);
-    if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+    String response = console.readLine("%s [y/N] ", question);
+    if (response == null || !response.strip().matches("(?i)y|yes")) {
       throw ErrorCode.INVALID_ARGUMENT.exception("not confirmed, so nothing was stopped");
     }
   }

@@ -31,7 +31,7 @@ final class ServicesOutput {
     }
     output.line("");
     Table table = new Table("SERVICE", "SURVIVES ITS SERVER");
-    check.getServicesList().forEach(service -> table.row(service.getName(), answer(service)));
+    check.getServicesList().forEach(service -> table.row(service.getName(), response(service)));
     table.print(output);
     if (check.getServicesList().stream()
         .anyMatch(
@@ -102,7 +102,7 @@ final class ServicesOutput {
     output.line("  next: " + cause.getNextStep());
   }
 
-  private static String answer(ServiceCheck service) {
+  private static String response(ServiceCheck service) {
     return switch (service.getState()) {
       case SURVIVES -> "yes";
       case AT_RISK -> "NO";

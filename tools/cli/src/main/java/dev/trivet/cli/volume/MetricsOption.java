@@ -65,9 +65,7 @@ final class MetricsOption implements CommandScoped {
         } catch (IOException e) {
           if (attempt == WARN_AFTER_ATTEMPTS) {
             LoggerFactory.getLogger(MetricsOption.class)
-                .warn("cannot serve metrics at {} yet: {}",
-                    local,
-                    e.getMessage());
+                .warn("cannot serve metrics at {} yet: {}", local, e.getMessage());
           }
           Uninterruptibles.sleepUninterruptibly(RETRY_INTERVAL);
         }

@@ -217,13 +217,13 @@ final class OldContainers {
           isDatabase(container) && configured < DATABASE_STOP_SECONDS
               ? "?t=" + DATABASE_STOP_SECONDS
               : "";
-      try (Daemon patient =
+      try (Daemon withLongTimeout =
           new Daemon(daemon.address(), Duration.ofMinutes(3).plusSeconds(configured))) {
         session
             .progress()
             .change(
                 "stop " + container.name(),
-                () -> patient.require("POST", path + "/stop" + query, null));
+                () -> withLongTimeout.require("POST", path + "/stop" + query, null));
       }
       if (isDatabase(container)
           && session.docker().container(container.id()).state().exitCode() == KILLED) {

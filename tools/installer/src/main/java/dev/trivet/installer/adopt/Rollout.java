@@ -60,8 +60,9 @@ final class Rollout {
         || (!ready.isEmpty() && SpareServices.hasSpares(session.manager(), service))) {
       return Stream.of();
     }
-    Optional<Task> telling =
+    Optional<Task> informative =
         tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
-    return Stream.of(service.name() + " is " + telling.map(Task::describe).orElse("not scheduled"));
+    return Stream.of(
+        service.name() + " is " + informative.map(Task::describe).orElse("not scheduled"));
   }
 }

@@ -86,9 +86,9 @@ public final class Drivers {
   private String stateOf(SwarmNode node, List<Task> tasks) {
     Optional<Task> running = tasks.stream().filter(Task::isRunning).findFirst();
     if (running.isEmpty()) {
-      Optional<Task> telling =
+      Optional<Task> informative =
           tasks.stream().filter(Task::hasEnded).findFirst().or(() -> tasks.stream().findFirst());
-      return "its agent is " + telling.map(Task::describe).orElse("not updated yet");
+      return "its agent is " + informative.map(Task::describe).orElse("not updated yet");
     }
     Task task = running.get();
     try {

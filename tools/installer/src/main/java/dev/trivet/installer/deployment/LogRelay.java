@@ -149,7 +149,7 @@ final class LogRelay implements AutoCloseable {
     return response;
   }
 
-  /** The swarm refuses until it has seen that the helpers are gone. */
+  /** The swarm rejects this until it has seen that the helpers are gone. */
   @Override
   public void close() {
     try {

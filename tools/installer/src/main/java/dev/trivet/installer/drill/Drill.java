@@ -111,13 +111,13 @@ public final class Drill {
     long replicas = service.spec().replicas();
     boolean hasSpares = replicas > 1 && SpareServices.hasSpares(session.manager(), service);
     if (hasSpares && service.container().usesSlot()) {
-      throw refusal(
+      throw rejection(
           service,
           "uses {{.Task.Slot}}, and a drill of its spares would renumber them; use 'trivet swarm maintenance'");
     } else if (hasSpares) {
       progress.say("the spares of " + service.name() + " stop during the drill");
     } else if (replicas != 1) {
-      throw refusal(
+      throw rejection(
           service,
           "does not have exactly one replica; to test its replicas, use 'trivet swarm maintenance'");
     }
@@ -136,7 +136,7 @@ public final class Drill {
         view.servers().stream()
             .filter(server -> server.isUsable() && running.containsKey(server.id()))
             .findFirst()
-            .orElseThrow(() -> refusal(service, "is not running on an active server"));
+            .orElseThrow(() -> rejection(service, "is not running on an active server"));
     Task task = requireNonNull(running.get(home.id()));
     List<SwarmNode> route = new ArrayList<>(List.of(home));
     for (SwarmNode server : view.servers()) {
@@ -148,7 +148,7 @@ public final class Drill {
       }
     }
     if (route.size() == 1) {
-      throw refusal(
+      throw rejection(
           service, "has no other server to move to, so it would not survive " + home.hostname());
     }
     if (!hasSpares) {
@@ -166,7 +166,7 @@ public final class Drill {
       Service service, SwarmNode home, @Nullable DockerImage image, Footprint footprint) {
     if (!request.allowsLocalData()) {
       if (image == null) {
-        throw refusal(
+        throw rejection(
             service,
             "has an image that this server lacks, so its anonymous volumes are unknown, and a move would delete them; pull the image here, or use --allow-local-data");
       }
@@ -176,7 +176,7 @@ public final class Drill {
               .map(LocalData.Entry::target)
               .toList();
       if (!local.isEmpty()) {
-        throw refusal(
+        throw rejection(
             service,
             "would move without its data at %s; move that to a Trivet volume, or use --allow-local-data"
                 .formatted(String.join(", ", local)));
@@ -185,7 +185,7 @@ public final class Drill {
     if (probe != null) {
       Optional<String> problem = probe.problemOn(home);
       if (problem.isPresent()) {
-        throw refusal(service, "is not reachable before the drill: " + problem.get());
+        throw rejection(service, "is not reachable before the drill: " + problem.get());
       }
     } else if (!hasHealthCheck(service, image)) {
       progress.say(
@@ -237,12 +237,13 @@ public final class Drill {
           if (isRunning) {
             return problem.stream().toList();
           }
-          Optional<Task> telling =
+          Optional<Task> informative =
               tasks.stream()
                   .filter(Task::hasEnded)
                   .findFirst()
                   .or(() -> tasks.stream().findFirst());
-          return List.of("its task is " + telling.map(Task::describe).orElse("not created yet"));
+          return List.of(
+              "its task is " + informative.map(Task::describe).orElse("not created yet"));
         });
     progress.say(
         "%s is back after %d s"
@@ -268,7 +269,7 @@ public final class Drill {
     }
   }
 
-  private static TrivetException refusal(Service service, String why) {
+  private static TrivetException rejection(Service service, String why) {
     return ErrorCode.CHECK_FAILED.exception(service.name() + " " + why);
   }
 }

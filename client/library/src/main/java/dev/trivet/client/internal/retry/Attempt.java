@@ -71,25 +71,25 @@ final class Attempt<Q, A> {
   }
 
   private void failed(TrivetException error) {
-    if (isWrite && isWithoutAnswer(error)) {
+    if (isWrite && isWithoutResponse(error)) {
       unknown = error;
     }
     OptionalLong pause = retryPolicy.pauseMillis(error.code());
     if (pause.isEmpty() || clientContext.later(this::send, pause.getAsLong()) == null) {
-      result.completeExceptionally(told(error));
+      result.completeExceptionally(reported(error));
     }
   }
 
-  private TrivetException told(TrivetException last) {
+  private TrivetException reported(TrivetException last) {
     if (unknown != null && retryPolicy.isWorthRepeating(last.code())) {
       return unknown;
     }
-    return !isWrite && isWithoutAnswer(last)
+    return !isWrite && isWithoutResponse(last)
         ? ErrorCode.UNREACHABLE.exception("no node responded: " + last.getMessage(), last)
         : last;
   }
 
-  private static boolean isWithoutAnswer(TrivetException error) {
+  private static boolean isWithoutResponse(TrivetException error) {
     return error.code().effect() == Effect.UNKNOWN;
   }
 }

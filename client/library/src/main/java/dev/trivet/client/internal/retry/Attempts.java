@@ -76,14 +76,14 @@ public final class Attempts {
   /**
    * For a write whose response takes a long time.
    *
-   * @param answerLimit the timeout for the response; a request that is rejected or reaches no node
-   *     is retried no longer than any other call
+   * @param responseTimeout the timeout for the response; a request that is rejected or reaches no
+   *     node is retried no longer than any other call
    */
   public <Q, A> CompletableFuture<A> startWrite(
-      MethodDescriptor<Q, A> method, Q request, Duration answerLimit) {
+      MethodDescriptor<Q, A> method, Q request, Duration responseTimeout) {
     RetryPolicy retryPolicy = new RetryPolicy(limit, true);
     Supplier<Deadline> attemptEnd =
-        () -> Deadline.after(answerLimit.toNanos(), TimeUnit.NANOSECONDS);
+        () -> Deadline.after(responseTimeout.toNanos(), TimeUnit.NANOSECONDS);
     return new Attempt<>(clientContext, method, request, true, retryPolicy, attemptEnd).start();
   }
 

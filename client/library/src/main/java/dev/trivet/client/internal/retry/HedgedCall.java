@@ -37,10 +37,11 @@ final class HedgedCall<A> {
   static <A> CompletableFuture<A> start(
       ClientContext clientContext, Duration limit, Function<Duration, CompletableFuture<A>> call) {
     HedgedCall<A> hedgedCall = new HedgedCall<>(clientContext, call);
-    hedgedCall.ask(limit);
+    hedgedCall.send(limit);
     if (!hedgedCall.result.isDone()) {
       Duration half = limit.dividedBy(2);
-      Future<?> second = clientContext.later(() -> hedgedCall.askElsewhere(half), half.toMillis());
+      Future<?> second =
+          clientContext.later(() -> hedgedCall.sendToAnotherNode(half), half.toMillis());
       if (second != null) {
         var _ = hedgedCall.result.whenComplete((_, _) -> second.cancel(false));
       }
@@ -48,14 +49,14 @@ final class HedgedCall<A> {
     return hedgedCall.result;
   }
 
-  private void askElsewhere(Duration limit) {
+  private void sendToAnotherNode(Duration limit) {
     if (!result.isDone()) {
       forgetLeader.run();
-      ask(limit);
+      send(limit);
     }
   }
 
-  private void ask(Duration limit) {
+  private void send(Duration limit) {
     synchronized (this) {
       underWay++;
     }
@@ -73,7 +74,7 @@ final class HedgedCall<A> {
 
   /** Fails at once only on a definite error. Otherwise the other call may still succeed. */
   private void failed(Throwable failure) {
-    Throwable told = failure;
+    Throwable reported = failure;
     synchronized (this) {
       underWay--;
       if (failure instanceof TrivetException error && error.code().isTransient()) {
@@ -83,9 +84,9 @@ final class HedgedCall<A> {
         if (underWay > 0) {
           return;
         }
-        told = unknown == null ? error : unknown;
+        reported = unknown == null ? error : unknown;
       }
     }
-    result.completeExceptionally(told);
+    result.completeExceptionally(reported);
   }
 }

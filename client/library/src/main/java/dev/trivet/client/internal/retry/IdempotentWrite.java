@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. A new id is taken only while there is a single sender, by that sender.
  */
 final class IdempotentWrite<Q, A> {
-  private static final RangeRequest QUESTION =
+  private static final RangeRequest PROBE =
       RangeRequest.newBuilder()
           .setKey(ByteString.copyFrom(new byte[1]))
           .setSerializable(true)
@@ -73,7 +73,7 @@ final class IdempotentWrite<Q, A> {
 
   CompletableFuture<A> start() {
     id = clientContext.numbers().take();
-    Future<?> half = clientContext.later(this::askBeside, limit.toMillis() / 2);
+    Future<?> half = clientContext.later(this::sendProbe, limit.toMillis() / 2);
     var _ =
         result.whenComplete((_, _) -> {
           if (half != null) {
@@ -102,11 +102,11 @@ final class IdempotentWrite<Q, A> {
             true,
             retryPolicy.deadline(),
             number == null ? null : number.toByteString(),
-            answer -> {
+            response -> {
               if (number != null && clientContext.promise().isGiven()) {
                 clientContext.numbers().answered(number);
               }
-              result.complete(answer);
+              result.complete(response);
             },
             error -> failed(number, error));
     var _ =
@@ -122,7 +122,7 @@ final class IdempotentWrite<Q, A> {
   }
 
   /** Starts the second sender, after half of the timeout. */
-  private void askBeside() {
+  private void sendProbe() {
     if (canBeSentTwice()) {
       clientContext.hint().forget();
       whenSafe(this::sendBeside, () -> {});
@@ -174,7 +174,7 @@ final class IdempotentWrite<Q, A> {
           whenSafe(() -> again(ErrorCode.UNREACHABLE, error), () -> fail(error));
         }
       }
-      case UNAUTHENTICATED -> refused(number, error);
+      case UNAUTHENTICATED -> rejected(number, error);
       case NOT_APPLIED -> again(error.code(), error);
       case REJECTED, BLOCKED, FAILED -> fail(error);
     }
@@ -183,7 +183,7 @@ final class IdempotentWrite<Q, A> {
   /**
    * Handles a rejected token. That attempt applied nothing, so it is retried once with a new token.
    */
-  private void refused(@Nullable RequestId number, TrivetException error) {
+  private void rejected(@Nullable RequestId number, TrivetException error) {
     if (isRenewed || !clientContext.tokens().areRefusedBy(error.code())) {
       fail(error);
       return;
@@ -230,21 +230,21 @@ final class IdempotentWrite<Q, A> {
       safe.run();
       return;
     }
-    Runnable answered = () -> (clientContext.promise().isGiven() ? safe : unsafe).run();
+    Runnable onResponse = () -> (clientContext.promise().isGiven() ? safe : unsafe).run();
     var call =
         OneCall.start(
             clientContext,
             KVGrpc.getRangeMethod(),
-            QUESTION,
+            PROBE,
             false,
             retryPolicy.soon(),
             RequestId.getDefaultInstance().toByteString(),
-            _ -> answered.run(),
+            _ -> onResponse.run(),
             error -> {
               // A permission error is also a response, and shows whether the server deduplicates.
               if (clientContext.promise().isGiven()
                   || error.code() == ErrorCode.PERMISSION_DENIED) {
-                answered.run();
+                onResponse.run();
               } else if (result.isDone()
                   || !later(ErrorCode.UNREACHABLE, () -> whenSafe(safe, unsafe))) {
                 unsafe.run();
@@ -255,7 +255,7 @@ final class IdempotentWrite<Q, A> {
 
   /** Ends one sender. The write fails when the last one ends, or on a definite error. */
   private void fail(TrivetException error) {
-    TrivetException told = error;
+    TrivetException reported = error;
     synchronized (this) {
       senders--;
       if (error.code() == ErrorCode.ANSWER_FORGOTTEN) {
@@ -265,13 +265,13 @@ final class IdempotentWrite<Q, A> {
         if (senders > 0) {
           return;
         }
-        told = applied == null ? withoutAnswer(error) : applied;
+        reported = applied == null ? withoutResponse(error) : applied;
       }
     }
-    result.completeExceptionally(told);
+    result.completeExceptionally(reported);
   }
 
-  private TrivetException withoutAnswer(TrivetException last) {
+  private TrivetException withoutResponse(TrivetException last) {
     return mayBeApplied && last.code() != ErrorCode.OUTCOME_UNKNOWN
         ? ErrorCode.OUTCOME_UNKNOWN.exception(
             "the request may have been applied; a retry failed with: " + last.getMessage(), last)

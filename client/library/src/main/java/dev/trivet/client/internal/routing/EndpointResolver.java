@@ -82,7 +82,7 @@ final class EndpointResolver extends NameResolver {
     cancelNext();
     lookups.execute(() -> {
       Map<Endpoint, List<SocketAddress>> found = lookUp();
-      context.execute(() -> tell(found));
+      context.execute(() -> publish(found));
     });
   }
 
@@ -98,7 +98,7 @@ final class EndpointResolver extends NameResolver {
     return found;
   }
 
-  private void tell(Map<Endpoint, List<SocketAddress>> found) {
+  private void publish(Map<Endpoint, List<SocketAddress>> found) {
     lookingUp = false;
     if (stopped) {
       return;

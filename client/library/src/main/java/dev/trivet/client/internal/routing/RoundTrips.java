@@ -18,7 +18,7 @@ final class RoundTrips {
   /** A smaller advantage, or one below a tenth, is noise. */
   private static final long MARGIN_NANOS = 50_000;
 
-  /** A node that has slowed down by more than this is judged by its last probe. */
+  /** A node that has slowed down by more than this is ranked by its last probe. */
   private static final long MAX_NOISE_NANOS = 10_000_000;
 
   private final Deque<Map<String, Long>> probes = new ArrayDeque<>();

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /**
  * Records which node a call was sent to, so that a timeout counts against that node. If calls share
- * an instance, one after another, each avoids the node that left the previous one unanswered.
+ * an instance, one after another, each avoids the node that did not respond to the previous one.
  */
 public final class Route {
   /** Without this option, a call gets an instance of its own. */
@@ -25,8 +25,8 @@ public final class Route {
   }
 
   /** Ends a call, and reports its node to the hint unless that has responded. */
-  public void finish(boolean isAnswered, LeaderHint hint) {
-    avoided = isAnswered ? Set.of() : picked;
+  public void finish(boolean hasResponse, LeaderHint hint) {
+    avoided = hasResponse ? Set.of() : picked;
     picked = Set.of();
     avoided.forEach(hint::markSilent);
   }

@@ -84,9 +84,9 @@ public final class CallRules implements ClientInterceptor {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      boolean isAnswered = learn(trailers) || !isLost(status);
-      route.finish(isAnswered, hint);
-      if (!isAnswered) {
+      boolean hasResponse = learn(trailers) || !isLost(status);
+      route.finish(hasResponse, hint);
+      if (!hasResponse) {
         reconnect.soon();
       }
       super.onClose(status, trailers);

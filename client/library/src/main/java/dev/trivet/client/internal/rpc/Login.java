@@ -9,7 +9,7 @@ import dev.trivet.errors.ErrorCode;
  * @param user empty for an anonymous client, which works while authentication is off
  */
 public record Login(String user, String password) {
-  public static final Login NOBODY = new Login("", "");
+  public static final Login ANONYMOUS = new Login("", "");
 
   /**
    * Validates the credentials.
@@ -28,7 +28,7 @@ public record Login(String user, String password) {
     return new Login(user, SecretText.trim(password));
   }
 
-  boolean isSomebody() {
+  boolean isUser() {
     return !user.isEmpty();
   }
 

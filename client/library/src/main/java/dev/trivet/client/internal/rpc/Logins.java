@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Logins {
   private final @Nullable Path passwordFile;
-  private final AtomicInteger unanswered = new AtomicInteger();
+  private final AtomicInteger withoutResponse = new AtomicInteger();
   private volatile Login accepted;
-  private volatile Login offered = Login.NOBODY;
+  private volatile Login offered = Login.ANONYMOUS;
 
   /**
    * Starts with the configured login.
@@ -59,7 +59,7 @@ public final class Logins {
   }
 
   boolean hasUser() {
-    return accepted.isSomebody();
+    return accepted.isUser();
   }
 
   /** The login of the password file as it is now, or else the one that last worked. */
@@ -81,11 +81,11 @@ public final class Logins {
   List<Login> candidates() {
     List<Login> all =
         Stream.of(current(), offered, accepted)
-            .filter(Login::isSomebody)
+            .filter(Login::isUser)
             .flatMap(login -> Stream.of(login, login.trimmed()))
             .distinct()
             .collect(Collectors.toCollection(ArrayList::new));
-    Collections.rotate(all, -unanswered.get());
+    Collections.rotate(all, -withoutResponse.get());
     return all;
   }
 
@@ -93,12 +93,12 @@ public final class Logins {
    * Makes the next attempt begin with another candidate. On a busy node, the check of a wrong
    * password can time out every time, and would keep the valid one from being tried.
    */
-  void noteUnanswered() {
-    unanswered.incrementAndGet();
+  void noteMissingResponse() {
+    withoutResponse.incrementAndGet();
   }
 
   void accept(Login login) {
-    unanswered.set(0);
+    withoutResponse.set(0);
     accepted = login;
   }
 

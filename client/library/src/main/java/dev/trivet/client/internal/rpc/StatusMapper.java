@@ -56,7 +56,7 @@ public final class StatusMapper {
         }
       }
     }
-    Optional<ErrorCode> rejection = refusalIn(text);
+    Optional<ErrorCode> rejection = rejectionIn(text);
     if (rejection.isPresent()) {
       return rejection.get().exception(explained(text), failure);
     }
@@ -102,7 +102,7 @@ public final class StatusMapper {
     return status.getCode() + (status.getCause() == null ? "" : ": " + status.getCause());
   }
 
-  /** etcd's text for a missing user does not name the cause. It stays last: see refusalIn. */
+  /** etcd's text for a missing user does not name the cause. It stays last: see rejectionIn. */
   private static String explained(String text) {
     return text.equals(ErrorCode.USER_EMPTY.text())
         ? "authentication is on and no user was given: " + text
@@ -119,7 +119,7 @@ public final class StatusMapper {
   /**
    * The authentication or permission error that a node's text denotes; empty for any other text.
    */
-  static Optional<ErrorCode> refusalIn(String text) {
+  static Optional<ErrorCode> rejectionIn(String text) {
     return OF_ETCD.stream().filter(code -> text.endsWith(code.text())).findFirst();
   }
 

@@ -103,7 +103,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
     }
     ClientCall<Q, A> begun = next.newCall(method, options);
     attempt = begun;
-    begun.start(new Answers(token, mayRepeat), sent);
+    begun.start(new ResponseListener(token, mayRepeat), sent);
     said.forEach(each -> each.accept(begun));
     if (!mayRepeat) {
       said.clear();
@@ -114,10 +114,10 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
   private void fail(TrivetException error) {
     // An unknown outcome is that of the token request, not of this call.
     ErrorCode code = error.code().effect() == Effect.UNKNOWN ? ErrorCode.UNREACHABLE : error.code();
-    TrivetException told = code.exception(String.valueOf(error.getMessage()), error);
+    TrivetException reported = code.exception(String.valueOf(error.getMessage()), error);
     close(
-        code.grpcCode().toStatus().withDescription(told.getMessage()),
-        StatusMapper.trailersOf(told));
+        code.grpcCode().toStatus().withDescription(reported.getMessage()),
+        StatusMapper.trailersOf(reported));
   }
 
   private void close(Status status, Metadata trailers) {
@@ -192,14 +192,14 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
    * <p>Headers are held back until the next event, because the caller must not see those of an
    * attempt that is retried.
    */
-  private final class Answers extends ForwardingClientCallListener<A> {
+  private final class ResponseListener extends ForwardingClientCallListener<A> {
     private final Token token;
-    private boolean mayBeRefused;
+    private boolean mayBeRejected;
     private @Nullable Metadata heldBack;
 
-    Answers(Token token, boolean mayBeRefused) {
+    ResponseListener(Token token, boolean mayBeRejected) {
       this.token = token;
-      this.mayBeRefused = mayBeRefused;
+      this.mayBeRejected = mayBeRejected;
     }
 
     @Override
@@ -211,7 +211,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
 
     @Override
     public void onHeaders(Metadata arrived) {
-      if (mayBeRefused) {
+      if (mayBeRejected) {
         heldBack = arrived;
       } else {
         super.onHeaders(arrived);
@@ -220,8 +220,8 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
 
     @Override
     public void onMessage(A message) {
-      if (mayBeRefused) {
-        mayBeRefused = false;
+      if (mayBeRejected) {
+        mayBeRejected = false;
         synchronized (TokenCall.this) {
           mayRepeat = false;
           said.clear();
@@ -235,7 +235,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
     public void onClose(Status status, Metadata trailers) {
       if (isRefusal(status, trailers)) {
         tokens.drop(token);
-        if (mayBeRefused && isRepeated()) {
+        if (mayBeRejected && isRepeated()) {
           beginWithToken();
           return;
         }

@@ -25,7 +25,7 @@ public final class Tokens {
    * How long a rejected password is not resent. Checking a password is deliberately expensive, and
    * automatic retries such as lease renewals would cause ten checks a second.
    */
-  private static final Duration REFUSED = Duration.ofSeconds(1);
+  private static final Duration REJECTION_BACKOFF = Duration.ofSeconds(1);
 
   /** A token from a node. Empty if authentication was off. */
   record Token(String text) {
@@ -43,7 +43,7 @@ public final class Tokens {
   private @Nullable CompletableFuture<Token> latest;
 
   /** When the password was last rejected, if {@code latest} failed. */
-  private long refusedNanos;
+  private long rejectedNanos;
 
   /**
    * @param authenticate etcd's Authenticate, by a call that carries no token
@@ -54,7 +54,7 @@ public final class Tokens {
     this(new Logins(login, null), authenticate);
   }
 
-  /** As the other constructor, for a password that may change. */
+  /** Like the other constructor, for a password that may change. */
   public Tokens(
       Logins logins,
       Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> authenticate) {
@@ -65,7 +65,8 @@ public final class Tokens {
   /** For calls that carry no token. */
   public static Tokens none() {
     return new Tokens(
-        Login.NOBODY, _ -> CompletableFuture.failedFuture(ErrorCode.AUTH_NOT_ENABLED.exception()));
+        Login.ANONYMOUS,
+        _ -> CompletableFuture.failedFuture(ErrorCode.AUTH_NOT_ENABLED.exception()));
   }
 
   public Logins logins() {
@@ -80,8 +81,8 @@ public final class Tokens {
   /** The current token. Fails with {@link TrivetException}, AUTH_FAILED for a wrong password. */
   synchronized CompletableFuture<Token> take() {
     CompletableFuture<Token> known = latest;
-    if (known == null || (known.isCompletedExceptionally() && isWorthAsking())) {
-      known = ask();
+    if (known == null || (known.isCompletedExceptionally() && mayLogIn())) {
+      known = logIn();
       latest = known;
     }
     return known;
@@ -136,16 +137,16 @@ public final class Tokens {
         || (code == ErrorCode.PERMISSION_DENIED && token.isEmpty() && areWanted());
   }
 
-  private boolean isWorthAsking() {
-    return System.nanoTime() - refusedNanos > REFUSED.toNanos();
+  private boolean mayLogIn() {
+    return System.nanoTime() - rejectedNanos > REJECTION_BACKOFF.toNanos();
   }
 
   /**
    * Fetches a token. Called under the lock. A lost response is harmless: that token expires unused.
    */
-  private CompletableFuture<Token> ask() {
+  private CompletableFuture<Token> logIn() {
     // Other kinds of failure are transient, and may be retried at once.
-    refusedNanos = System.nanoTime() - 2 * REFUSED.toNanos();
+    rejectedNanos = System.nanoTime() - 2 * REJECTION_BACKOFF.toNanos();
     return authenticateAsAny(logins.candidates())
         .thenApply(AuthenticateResponse::getToken)
         .thenApply(Token::new)
@@ -176,10 +177,10 @@ public final class Tokens {
     }
     if (error.code() == ErrorCode.AUTH_FAILED) {
       synchronized (this) {
-        refusedNanos = System.nanoTime();
+        rejectedNanos = System.nanoTime();
       }
     } else {
-      logins.noteUnanswered();
+      logins.noteMissingResponse();
     }
     throw new CompletionException(error);
   }

@@ -69,7 +69,9 @@ public record SessionGrant(
         channel, request, failure -> nanoTime.getAsLong() - began <= limit.toNanos(), nanoTime);
   }
 
-  /** As the other, but retries a transient failure for as long as the caller wants. */
+  /**
+   * Like the other {@code open}, but retries a transient failure for as long as the caller wants.
+   */
   public static SessionGrant open(
       Channel channel,
       OpenSessionRequest request,

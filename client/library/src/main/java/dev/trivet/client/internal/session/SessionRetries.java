@@ -122,7 +122,7 @@ public final class SessionRetries {
       requireLive();
       TrivetException error;
       try {
-        Duration limit = mode == Mode.WAIT ? ATTEMPT : patienceLeft(since);
+        Duration limit = mode == Mode.WAIT ? ATTEMPT : retryTimeLeft(since);
         A response = attempt.make(CallOptions.DEFAULT.withDeadlineAfter(limit));
         requireLive();
         return response;
@@ -139,7 +139,7 @@ public final class SessionRetries {
       lacksResponse |= error.code().effect() == Effect.UNKNOWN;
       if (waitsOut(error.code())) {
         since = nanoTime.getAsLong();
-      } else if (error.code() == ErrorCode.INTERNAL || patienceLeft(since).isNegative()) {
+      } else if (error.code() == ErrorCode.INTERNAL || retryTimeLeft(since).isNegative()) {
         roundsLeft--;
         since = nanoTime.getAsLong();
         pauseMillis = LONGEST_PAUSE_MILLIS;
@@ -147,9 +147,9 @@ public final class SessionRetries {
       if (roundsLeft == 0 || clock.hasGivenUp()) {
         listener.givenUp(method, error);
         // The last attempt is not conclusive: an earlier one may have been applied.
-        ErrorCode unanswered = isMutation ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.UNREACHABLE;
+        ErrorCode noResponse = isMutation ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.UNREACHABLE;
         throw lacksResponse
-            ? unanswered.exception(method + " got no response: " + error.getMessage(), error)
+            ? noResponse.exception(method + " got no response: " + error.getMessage(), error)
             : error;
       }
       listener.retrying(method, error);
@@ -158,7 +158,7 @@ public final class SessionRetries {
     }
   }
 
-  private Duration patienceLeft(long sinceNanos) {
+  private Duration retryTimeLeft(long sinceNanos) {
     return PATIENCE.minusNanos(nanoTime.getAsLong() - sinceNanos);
   }
 

@@ -100,7 +100,9 @@ final class Calls {
     return run(kind, System.nanoTime(), timeout, task, undo);
   }
 
-  /** As the other, with a timeout that counts from an earlier {@link System#nanoTime}. */
+  /**
+   * Like the other {@code run}, with a timeout that counts from an earlier {@link System#nanoTime}.
+   */
   <T extends @Nullable Object> T run(
       Kind kind, long began, Duration timeout, Task<T> task, Consumer<T> undo) throws IOException {
     Call<T> call = new Call<>(kind, task, undo);

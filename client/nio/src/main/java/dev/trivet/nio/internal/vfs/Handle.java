@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.SessionOutcome;

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.SessionOutcome;
@@ -53,7 +52,8 @@ final class Losses {
       hasFiles.set(true);
       ended.hasLostChanges.set(true);
       sessions.incrementAndGet();
-      LOG.error("the session of volume {} has ended before all changes were durable; {} files may have"
+      LOG.error(
+          "the session of volume {} has ended before all changes were durable; {} files may have"
               + " lost writes",
           volume,
           outcome.lostFiles().size());

@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-
 import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.client.internal.session.ClientSession;

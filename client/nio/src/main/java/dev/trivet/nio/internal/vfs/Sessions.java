@@ -1,6 +1,5 @@
 package dev.trivet.nio.internal.vfs;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;

@@ -111,7 +111,7 @@ public final class Volume {
     perform(Calls.Kind.CHANGE, path, change);
   }
 
-  /** As the other, with two paths in the exception. */
+  /** Like the other {@code change}, with two paths in the exception. */
   void change(String path, String other, Change change) throws IOException {
     try {
       change(path, change);

@@ -100,10 +100,7 @@ public final class WorkQueue implements Reconciler {
         || now - attempts.reportedNanos > REPORT_INTERVAL.toNanos()) {
       attempts.reported = message;
       attempts.reportedNanos = now;
-      LOG.warn("{} for {}: {}",
-          task.failureReason(),
-          task.resource().path(object),
-          message);
+      LOG.warn("{} for {}: {}", task.failureReason(), task.resource().path(object), message);
       api.event(object, task.resource().kind, true, task.failureReason(), message);
     }
   }

@@ -186,9 +186,7 @@ public final class KubernetesApi implements AutoCloseable {
                   Map.entry("lastTimestamp", now),
                   Map.entry("count", 1)));
     } catch (ApiException e) {
-      LOG.warn("failed to record the event {}: {}",
-          reason,
-          e.getMessage());
+      LOG.warn("failed to record the event {}: {}", reason, e.getMessage());
     }
   }
 

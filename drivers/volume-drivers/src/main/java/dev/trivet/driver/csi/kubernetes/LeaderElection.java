@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.kubernetes;
 
-
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
@@ -79,9 +78,9 @@ public final class LeaderElection implements Reconciler {
     } else if (isRenewedWithin(RENEW_INTERVAL)) {
       return;
     }
-    long askedNanos = nanoTime.getAsLong();
+    long requestedNanos = nanoTime.getAsLong();
     ApiObject lease = api.get(path);
-    if (lease != null && !isAvailable(lease, askedNanos)) {
+    if (lease != null && !isAvailable(lease, requestedNanos)) {
       endTerm();
       return;
     }
@@ -95,7 +94,7 @@ public final class LeaderElection implements Reconciler {
     }
   }
 
-  private boolean isAvailable(ApiObject lease, long askedNanos) {
+  private boolean isAvailable(ApiObject lease, long requestedNanos) {
     if (!lease.resourceVersion().equals(seenVersion)) {
       seenVersion = lease.resourceVersion();
       seenNanos = nanoTime.getAsLong();
@@ -103,7 +102,7 @@ public final class LeaderElection implements Reconciler {
     String holder = lease.text("spec", "holderIdentity");
     return holder.isEmpty()
         || holder.equals(candidate.identity())
-        || askedNanos - seenNanos >= DURATION.toNanos();
+        || requestedNanos - seenNanos >= DURATION.toNanos();
   }
 
   /** Returns false if the Lease has changed since it was read. */

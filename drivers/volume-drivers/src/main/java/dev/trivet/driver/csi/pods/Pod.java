@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.pods;
 
-
 import dev.trivet.driver.csi.kubernetes.ApiException;
 import dev.trivet.driver.csi.kubernetes.ApiObject;
 import dev.trivet.driver.csi.kubernetes.KubernetesApi;

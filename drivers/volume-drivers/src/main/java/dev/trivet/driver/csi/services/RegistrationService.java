@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.services;
 
-
 import dev.trivet.proto.csi.NoFields;
 import dev.trivet.proto.csi.PluginInfo;
 import dev.trivet.proto.csi.RegistrationGrpc;
@@ -32,9 +31,7 @@ public record RegistrationService(String driverName, Path csiSocket) {
     if (status.getPluginRegistered()) {
       LOG.info("kubelet has registered {}", driverName);
     } else {
-      LOG.warn("kubelet failed to register {}: {}",
-          driverName,
-          status.getError());
+      LOG.warn("kubelet failed to register {}: {}", driverName, status.getError());
     }
     return NoFields.getDefaultInstance();
   }

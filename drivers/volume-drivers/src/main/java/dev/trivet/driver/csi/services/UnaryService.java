@@ -1,6 +1,5 @@
 package dev.trivet.driver.csi.services;
 
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.MethodDescriptor;

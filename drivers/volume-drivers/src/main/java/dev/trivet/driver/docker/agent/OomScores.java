@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
@@ -86,7 +85,7 @@ final class OomScores {
   }
 
   private static void warn(String reason) {
-    LOG.warn("failed to lower an OOM score, so Linux may kill Trivet before an application: {}",
-        reason);
+    LOG.warn(
+        "failed to lower an OOM score, so Linux may kill Trivet before an application: {}", reason);
   }
 }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.Service;
@@ -57,7 +56,6 @@ final class Rollbacks {
 
   private void complete(Service service, Json spec) {
     RollbackTarget.complete(swarm.docker().swarm(), service, spec);
-    LOG.info("service {} was rolled back, and returns to its previous settings",
-        service.name());
+    LOG.info("service {} was rolled back, and returns to its previous settings", service.name());
   }
 }

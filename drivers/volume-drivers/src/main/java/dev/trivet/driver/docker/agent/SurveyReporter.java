@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.agent;
 
-
 import dev.trivet.common.DriverRole;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.swarm.LocalImages;
@@ -98,7 +97,8 @@ final class SurveyReporter {
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED && !hasWarned) {
         hasWarned = true;
-        LOG.warn("the swarm's services are not checked until the driver's user has the role {}",
+        LOG.warn(
+            "the swarm's services are not checked until the driver's user has the role {}",
             DriverRole.NAME);
       }
       return false;

@@ -41,7 +41,7 @@ final class ClusterContact {
     latest = new Response(footprints, requestedNanos);
   }
 
-  /** The services' footprints; empty while this manager must evict nobody. */
+  /** The services' footprints; empty while this manager must evict no server. */
   synchronized Optional<Map<String, Footprint>> footprints(boolean isOnlyManager) {
     long now = nanoTime.getAsLong();
     return Optional.ofNullable(latest)

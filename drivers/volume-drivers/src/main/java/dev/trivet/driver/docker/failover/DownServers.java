@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  */
 final class DownServers {
   /** Docker's agent tries to register at least every 13 s, and the list of members lags by 5 s. */
-  static final Duration PATIENCE = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** By host: since when it has been down and responding, or when it was last reported. */
   private final Map<String, Long> sinceNanos = new HashMap<>();
@@ -37,7 +37,7 @@ final class DownServers {
     sinceNanos.keySet().retainAll(hosts);
     Set<String> overdue = new HashSet<>();
     for (String host : hosts) {
-      if (nowNanos - sinceNanos.computeIfAbsent(host, _ -> nowNanos) >= PATIENCE.toNanos()) {
+      if (nowNanos - sinceNanos.computeIfAbsent(host, _ -> nowNanos) >= TIMEOUT.toNanos()) {
         sinceNanos.put(host, nowNanos);
         overdue.add(host);
       }

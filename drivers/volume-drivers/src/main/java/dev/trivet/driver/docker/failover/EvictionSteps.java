@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.failover;
 
-
 import dev.trivet.docker.model.SwarmNode;
 import dev.trivet.docker.moves.Decision;
 import dev.trivet.docker.moves.EvictionRule;
@@ -97,7 +96,8 @@ final class EvictionSteps {
             .toList();
     for (Decision removal : removals) {
       if (mayEvict(id) && swarm.removeTask(removal.task().id())) {
-        LOG.warn("removed task {} of service {} from the lost server {}, so that swarm replaces it",
+        LOG.warn(
+            "removed task {} of service {} from the lost server {}, so that swarm replaces it",
             removal.task().id(),
             removal.service().name(),
             lost.hostname());
@@ -123,12 +123,16 @@ final class EvictionSteps {
     if (!EvictionLabels.isEvicted(server) || !server.availability().equals("pause")) {
       return false;
     }
-    LOG.warn("paused server {}, because a majority of the managers get no response from it",
+    LOG.warn(
+        "paused server {}, because a majority of the managers get no response from it",
         server.hostname());
     return true;
   }
 
-  /** Ends the eviction of the servers that respond again, and of those that swarm still hears. */
+  /**
+   * Ends the eviction of the servers that respond again, and of those whose heartbeats swarm still
+   * gets.
+   */
   void releaseServers(SwarmManager swarm) {
     long now = nanoTime.getAsLong();
     ready.values().removeIf(looks -> now - looks.lastNanos() > LONGEST_GAP.toNanos());
@@ -154,15 +158,15 @@ final class EvictionSteps {
     if (isEvicted && isPaused && probes.hasReturned(id)) {
       ready.remove(id);
       release(swarm, server);
-      LOG.info("server {} responds, and is active again",
-          server.hostname());
+      LOG.info("server {} responds, and is active again", server.hostname());
     } else if (isEvicted && !isPaused) {
       // An operator has changed the availability, so only the label is left to remove.
       release(swarm, server);
     } else if ((isEvicted || probes.isLost(id)) && hasOutlastedHeartbeats(swarm, server)) {
       ready.remove(id);
       swarm.updateServer(id, EvictionLabels::markHidden);
-      LOG.warn("swarm still hears server {}, so it is not evicted until it has responded again; a firewall may drop its ports 2377 and 7946",
+      LOG.warn(
+          "swarm still hears server {}, so it is not evicted until it has responded again; a firewall may drop its ports 2377 and 7946",
           server.hostname());
     }
   }

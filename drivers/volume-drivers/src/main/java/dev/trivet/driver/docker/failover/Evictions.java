@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.failover;
 
-
 import dev.trivet.duties.DutyRunner;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -88,8 +87,7 @@ public final class Evictions implements AutoCloseable {
     checks = found.isEmpty() ? 0 : Math.min(checks + 1, FAILED_CHECKS);
     String lasting = checks == FAILED_CHECKS ? found : "";
     if (!lasting.isEmpty() && !lasting.equals(problem)) {
-      LOG.warn("a failover may have to wait for swarm, because this manager {}",
-          lasting);
+      LOG.warn("a failover may have to wait for swarm, because this manager {}", lasting);
     }
     problem = lasting;
     return CHECK_INTERVAL;

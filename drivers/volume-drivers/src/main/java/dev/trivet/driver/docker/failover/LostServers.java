@@ -93,7 +93,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
 
   /**
    * Does not block. It is false as soon as the server responds, if the managers cannot agree, and
-   * once swarm has shown that it still hears the server.
+   * once swarm has shown that it still gets the server's heartbeats.
    */
   @Override
   public boolean isLost(String serverId) {
@@ -240,7 +240,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
       // The server has rejected it, as it does while Docker restarts.
       silences.recordResponse(peer.id());
     } catch (IOException _) {
-      // The probe stays unanswered.
+      // The probe gets no response.
     }
   }
 

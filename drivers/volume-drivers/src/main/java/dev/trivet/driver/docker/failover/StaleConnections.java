@@ -71,7 +71,8 @@ final class StaleConnections {
       InetSocketAddress peer = connection.peer();
       if (silent.contains(hostOf(peer)) && isManagerPort(peer)) {
         connection.abort();
-        LOG.info("aborted a connection to the swarm manager at {}, which does not respond",
+        LOG.info(
+            "aborted a connection to the swarm manager at {}, which does not respond",
             hostOf(peer));
       }
     }
@@ -106,7 +107,8 @@ final class StaleConnections {
         TcpConnection.requireAbortable();
         canAbort = true;
       } catch (IOException e) {
-        LOG.warn("cannot abort connections to a lost server ({}); after the loss of its leader, swarm may not see this server's tasks change for 15 minutes",
+        LOG.warn(
+            "cannot abort connections to a lost server ({}); after the loss of its leader, swarm may not see this server's tasks change for 15 minutes",
             e.getMessage());
       }
     }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.keeper;
 
-
 import dev.trivet.duties.Duty;
 import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
@@ -150,8 +149,7 @@ public final class KeeperClient implements AutoCloseable {
     if (socket != null) {
       socket.close();
       socket = null;
-      LOG.warn("lost the keeper, so mounts would end with this process: {}",
-          cause.getMessage());
+      LOG.warn("lost the keeper, so mounts would end with this process: {}", cause.getMessage());
     }
   }
 

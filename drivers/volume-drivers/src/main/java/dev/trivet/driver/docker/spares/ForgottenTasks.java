@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.docker.moves.Replacement;
@@ -45,7 +44,8 @@ final class ForgottenTasks {
     try (SwarmControl control = new SwarmControl(SwarmControl.SOCKET)) {
       for (Task task : forgotten) {
         if (control.removeTask(task.id())) {
-          LOG.info("removed the pending task {} of service {}, so that swarm looks for a server again",
+          LOG.info(
+              "removed the pending task {} of service {}, so that swarm looks for a server again",
               task.id(),
               service.name());
         }

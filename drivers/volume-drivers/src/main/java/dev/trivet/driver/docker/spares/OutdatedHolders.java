@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.duties.Duty;
@@ -162,9 +161,7 @@ final class OutdatedHolders {
     try {
       docker.stop(containerId, grace);
     } catch (TrivetException e) {
-      LOG.warn("failed to stop task {}: {}",
-          task.id(),
-          e.getMessage());
+      LOG.warn("failed to stop task {}: {}", task.id(), e.getMessage());
     } finally {
       stopping.remove(containerId);
     }

@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
@@ -183,10 +182,7 @@ final class Replica {
   /** Makes the task fail, unless it has its volumes already. */
   synchronized void cancel(String reason) {
     if (state == State.WAITING) {
-      LOG.info("task {} stops waiting for {}, because {}",
-          task.id(),
-          volumes,
-          reason);
+      LOG.info("task {} stops waiting for {}, because {}", task.id(), volumes, reason);
       wasCancelled = true;
       end();
     }

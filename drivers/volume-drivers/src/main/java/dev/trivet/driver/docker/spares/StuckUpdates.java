@@ -1,6 +1,5 @@
 package dev.trivet.driver.docker.spares;
 
-
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import java.util.List;
@@ -25,7 +24,8 @@ final class StuckUpdates {
   /** Swarm abandons an update for any change of the service, and a label replaces no task. */
   static void end(LocalDocker docker, Service service) {
     docker.touch(service);
-    LOG.info("ended the update of service {}, which runs, because swarm was waiting for a spare",
+    LOG.info(
+        "ended the update of service {}, which runs, because swarm was waiting for a spare",
         service.name());
   }
 }

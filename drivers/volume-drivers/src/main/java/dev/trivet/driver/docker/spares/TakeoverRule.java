@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TakeoverRule {
   /** How long a holder whose server responds may be without a lease. */
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TAKEOVER_TIMEOUT = Duration.ofSeconds(60);
 
   /**
    * How long the other replicas leave a free volume to the one that swarm's update is waiting for.
@@ -135,7 +135,7 @@ final class TakeoverRule {
       return Decision.ASK_SWARM;
     }
     boolean isGone = held.stream().allMatch(volume -> isHolderGone(view, own, volume));
-    if (!isGone && nowNanos - lapsed < PATIENCE.toNanos()) {
+    if (!isGone && nowNanos - lapsed < TAKEOVER_TIMEOUT.toNanos()) {
       return Decision.WATCH_CLOSELY;
     }
     takeoverNanos = nowNanos;

@@ -114,7 +114,7 @@ final class TakeoverRuleTest {
     for (int round = 0; round < 2; round++) {
       assertThat(see(LIVE)).isEqualTo(WAIT);
       assertThat(see(LAPSED)).isEqualTo(WATCH_CLOSELY);
-      nowNanos += TakeoverRule.PATIENCE.toNanos() - 10;
+      nowNanos += TakeoverRule.TAKEOVER_TIMEOUT.toNanos() - 10;
       assertThat(see(LAPSED)).isEqualTo(WATCH_CLOSELY);
     }
     nowNanos += 10;
