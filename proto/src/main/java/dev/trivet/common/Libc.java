@@ -12,6 +12,8 @@ import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The binding of the C library. Use {@link #call}, or {@link #bind} on a hot path. */
 @SuppressWarnings("restricted")
@@ -22,6 +24,9 @@ public final class Libc {
   public static final Linker.Option CAPTURE_ERRNO = Linker.Option.captureCallState("errno");
 
   private static final VarHandle ERRNO = CALL_STATE.varHandle(PathElement.groupElement("errno"));
+
+  /** By name. Only constants are passed, so it stays small. */
+  private static final Map<String, MemorySegment> ADDRESSES = new ConcurrentHashMap<>();
 
   /** Takes the function's address first. */
   private static final MethodHandle ANY =
@@ -67,7 +72,7 @@ public final class Libc {
   }
 
   public static MemorySegment address(String function) {
-    return Linker.nativeLinker().defaultLookup().findOrThrow(function);
+    return ADDRESSES.computeIfAbsent(function, Linker.nativeLinker().defaultLookup()::findOrThrow);
   }
 
   /** Replaces a negative result with {@code -errno}. */

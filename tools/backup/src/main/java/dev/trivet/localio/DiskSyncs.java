@@ -2,6 +2,7 @@ package dev.trivet.localio;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.trivet.common.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
@@ -65,7 +66,8 @@ final class DiskSyncs implements AutoCloseable {
 
   private static @Nullable Disk open(Path directory) {
     try (Arena arena = Arena.ofConfined()) {
-      int descriptor = Libc.call("open", Libc.text(arena, RawPaths.bytesOf(directory)), O_CLOEXEC);
+      int descriptor =
+          Libc.call("open", LocalCalls.text(arena, RawPaths.bytesOf(directory)), O_CLOEXEC);
       return descriptor < 0 ? null : new Disk(directory, descriptor);
     }
   }
