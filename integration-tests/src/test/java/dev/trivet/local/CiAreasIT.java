@@ -85,17 +85,18 @@ final class CiAreasIT {
   })
   void anAreaWhoseOwnFilesHaveChangedIsNotOptional(String file, String changed, String optional)
       throws Exception {
-    String script =
-        """
-        report() { .ci/areas changed | xargs; .ci/areas optional | cut -d / -f 3 | xargs; due | xargs; }
-        change %s; commit
-        CI_BASE= report
-        change manual/page.md; commit
-        CI_BASE=HEAD~2 report
-        """;
+    List<String> lines =
+        run(
+            """
+            report() { .ci/areas changed | xargs; .ci/areas optional | cut -d / -f 3 | xargs; due | xargs; }
+            change %s; commit
+            CI_BASE= report
+            change manual/page.md; commit
+            CI_BASE=HEAD~2 report
+            """
+                .formatted(file));
 
-    assertThat(run(script.formatted(file)))
-        .containsExactly(changed, optional, optional, changed, optional, optional);
+    assertThat(lines).containsExactly(changed, optional, optional, changed, optional, optional);
   }
 
   @Test
