@@ -21,6 +21,7 @@
 
   <modules>
     <module>proto</module>
+    <module>ratis</module>
     <module>server</module>
     <module>client</module>
     <module>drivers/docker-api</module>
@@ -41,8 +42,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Run time. -->
-    <!-- Not 3.3.1: see "Upgrading Ratis" in docs/design/ratis.md. -->
-    <ratis.version>3.3.0</ratis.version>
+    <!-- Before an update, see "Upgrading Ratis" in docs/design/ratis.md. -->
+    <ratis.version>3.3.1</ratis.version>
     <!-- The one that this Ratis was compiled against. -->
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <!-- After an update, run RollingUpgradeIT: the last release must read the store's files. -->
@@ -294,6 +295,16 @@
         <groupId>dev.trivet</groupId>
         <artifactId>trivet-chaos-tests</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.trivet</groupId>
+        <artifactId>trivet-ratis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-client</artifactId>
+        <version>${ratis.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
@@ -728,6 +739,11 @@
             <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
             <failOnWarning>true</failOnWarning>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

@@ -18,7 +18,7 @@ is_stale() {
   local stamp=$home/deploy/target/trivet/built
   [[ -f $stamp ]] || return 0
   [[ -n $(find "$home"/pom.xml "$home"/*/pom.xml "$home"/{client,drivers,tools}/*/pom.xml \
-    "$home"/{proto,server,{client,drivers,tools}/*}/src/main -newer "$stamp" -print -quit) ]]
+    "$home"/{proto,ratis,server,{client,drivers,tools}/*}/src/main -newer "$stamp" -print -quit) ]]
 }
 
 # stamp COMMAND...: runs a build and records its start time, so that files edited during the build count as changed.

@@ -349,7 +349,6 @@
         <!-- The tests start many processes, so these run from the distribution with its AOT cache. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.8.1</version>
         <executions>
           <execution>
             <id>rehearse</id>

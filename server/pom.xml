@@ -17,8 +17,8 @@
       <artifactId>trivet-proto</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
+      <groupId>dev.trivet</groupId>
+      <artifactId>trivet-ratis</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>

@@ -78,17 +78,17 @@ final class ArchitectureTest {
           .because("swarm's log broker can lose a healthy server");
 
   @ArchTest
-  static final ArchRule privateMembersOfLibrariesAreUsedInTwoPackages =
+  static final ArchRule privateMembersOfLibrariesAreUsedInOnePackage =
       noClasses()
           .that()
-          .resideOutsideOfPackages("dev.trivet.replicate.ratis", "dev.trivet.api.port.grpc")
+          .resideOutsideOfPackage("dev.trivet.api.port.grpc")
           .should()
           .callMethodWhere(
               describe("setAccessible", call -> call.getName().equals("setAccessible")))
           .orShould()
           .dependOnClassesThat()
           .haveNameMatching("io\\.grpc\\.(internal\\..*|(.*\\.)?Internal.*)")
-          .because("those two check the library's version at startup");
+          .because("it checks gRPC's version at startup, and the module ratis corrects Ratis");
 
   @ArchTest
   static final ArchRule onlyTheKernelPackageOfTheMountCallsNativeCode =

@@ -95,7 +95,7 @@ final class LayeringTest {
   static final ArchRule onlyReplicateKnowsRatis =
       noClasses()
           .that()
-          .resideOutsideOfPackage("dev.trivet.replicate..")
+          .resideOutsideOfPackages("dev.trivet.replicate..", "dev.trivet.ratis")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.ratis..")

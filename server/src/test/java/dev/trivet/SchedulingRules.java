@@ -41,8 +41,6 @@ final class SchedulingRules {
           "ClusterService",
           "CommitPriority",
           "CopyGuard",
-          "DurableEntries",
-          "DurableVotes",
           "FlushBarrier",
           "FrameHandshake",
           "GroupCommit",

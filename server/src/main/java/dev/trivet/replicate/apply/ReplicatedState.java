@@ -1,25 +1,14 @@
 package dev.trivet.replicate.apply;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Batch;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.LogPurge;
-import dev.trivet.replicate.MembershipListener;
 import dev.trivet.replicate.ReplicaObservers;
-import dev.trivet.replicate.log.DurableEntries;
-import dev.trivet.replicate.log.DurableVotes;
 import dev.trivet.replicate.log.EntryFormat;
+import dev.trivet.replicate.log.RaftDisk;
 import dev.trivet.replicate.propose.PendingProposals;
-import dev.trivet.replicate.ratis.CacheEviction;
-import dev.trivet.replicate.ratis.CoveredSegment;
 import dev.trivet.replicate.ratis.DirectorySync;
-import dev.trivet.replicate.ratis.LogDirectory;
-import dev.trivet.replicate.ratis.LogWriter;
-import dev.trivet.replicate.ratis.MembersFile;
-import dev.trivet.replicate.ratis.RaftPeers;
-import dev.trivet.replicate.ratis.SyncMark;
 import dev.trivet.replicate.snapshot.LogRetention;
 import dev.trivet.replicate.snapshot.PurgedFiles;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
@@ -64,13 +53,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicatedState extends BaseStateMachine {
   private final StateMachine state;
   private final List<AppliedListener> listeners;
-  private final MembershipListener membership;
   private final AppliedIndex applied;
-  private final DurableVotes votes;
-  private final DurableEntries entries = new DurableEntries();
-  private final LogWriter writer = new LogWriter();
+  private final RaftDisk disk;
   private final LatencyHistogram applyLatency = new LatencyHistogram();
-  private final DirectorySync directories;
   private final Consumer<Throwable> onFatal;
   private final SnapshotDirectories snapshots = new SnapshotDirectories();
   private final SnapshotSizeTrigger snapshotTrigger;
@@ -81,15 +66,6 @@ public final class ReplicatedState extends BaseStateMachine {
    * number of entries in flight.
    */
   private final Map<Long, PendingProposals> offered = new ConcurrentHashMap<>();
-
-  /** Null before {@link #initialize}. */
-  private @Nullable LogDirectory logDirectory;
-
-  /** Null before {@link #initialize}. */
-  private volatile @Nullable MembersFile members;
-
-  /** Null before {@link #initialize}. */
-  private volatile @Nullable SyncMark syncMark;
 
   /** Null until Ratis has started. */
   private volatile RaftServer.@Nullable Division division;
@@ -115,13 +91,17 @@ public final class ReplicatedState extends BaseStateMachine {
     this.state = state;
     this.listeners = new ArrayList<>(List.of(hashes));
     this.listeners.addAll(observers.applied());
-    this.membership = observers.membership();
     this.onFatal = observers.onFatal();
     this.applied = applied;
-    this.directories = directories;
     this.snapshotTrigger = snapshotTrigger;
     this.retention = retention;
-    this.votes = new DurableVotes(directories, written -> written.force(false), this::fail);
+    this.disk =
+        new RaftDisk(
+            directories,
+            snapshots,
+            () -> state.store().applied(),
+            observers.membership(),
+            this::fail);
   }
 
   /** Sets the running replica, which knows how far the other members are. */
@@ -129,20 +109,13 @@ public final class ReplicatedState extends BaseStateMachine {
     division = started;
   }
 
-  public DurableVotes votes() {
-    return votes;
-  }
-
-  public DurableEntries entries() {
-    return entries;
+  @Override
+  public RaftDisk data() {
+    return disk;
   }
 
   public LatencyHistogram applyLatency() {
     return applyLatency;
-  }
-
-  public LogWriter writer() {
-    return writer;
   }
 
   public SnapshotDirectories snapshots() {
@@ -164,6 +137,9 @@ public final class ReplicatedState extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId here, RaftPeerId leader) {
+    if (leader.equals(here.getPeerId())) {
+      disk.invariants().beforeLeading();
+    }
     leaderListener.run();
   }
 
@@ -192,14 +168,10 @@ public final class ReplicatedState extends BaseStateMachine {
     snapshots.init(storage);
     snapshotTrigger.follow(server, group);
     retention.open(storage.getStorageDir().getCurrentDir().toPath());
-    votes.open(storage);
-    members = new MembersFile(storage, directories);
-    logDirectory = new LogDirectory(storage.getStorageDir().getCurrentDir().toPath(), directories);
     SnapshotDirectories.Checkpoint newest = snapshots.newest();
-    long snapshot = newest == null ? -1 : newest.position().index();
-    SyncMark.requireSegments(storage.getStorageDir().getCurrentDir().toPath(), snapshot);
-    syncMark = new SyncMark(storage.getStorageDir().getCurrentDir().toPath());
-    retention.onSnapshotLoaded(snapshot);
+    LogPosition snapshot = newest == null ? LogPosition.NONE : newest.position();
+    disk.open(storage, snapshot);
+    retention.onSnapshotLoaded(snapshot.index());
     Store store = state.store();
     if (newest == null) {
       if (!store.isConsistent()) {
@@ -212,10 +184,6 @@ public final class ReplicatedState extends BaseStateMachine {
       install(newest);
     }
     LogPosition position = state.store().applied();
-    if (newest != null && newest.position().index() == position.index()) {
-      snapshots.syncPlace();
-      CoveredSegment.remove(storage.getStorageDir().getCurrentDir().toPath(), position.index());
-    }
     if (position.index() >= 0) {
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       applied.raiseTo(position.index());
@@ -245,6 +213,7 @@ public final class ReplicatedState extends BaseStateMachine {
     }
     try {
       LogEntryProto entry = transaction.getLogEntry();
+      disk.invariants().beforeApply(entry.getIndex());
       if (entry.getIndex() > state.store().applied().index()) {
         apply(entry, transaction.getStateMachineContext());
       }
@@ -335,15 +304,8 @@ public final class ReplicatedState extends BaseStateMachine {
   /** Ratis calls this after the last entry is applied, and closes the log next. */
   @Override
   public void close() throws IOException {
-    RaftServer.Division started = division;
-    if (started != null) {
-      CacheEviction.stop(started.getMemberId());
-    }
     snapshots.close();
-    SyncMark mark = syncMark;
-    if (mark != null) {
-      mark.close();
-    }
+    disk.close();
     super.close();
   }
 
@@ -387,7 +349,6 @@ public final class ReplicatedState extends BaseStateMachine {
       LogPosition position = received.position();
       retention.onSnapshotLoaded(position.index());
       snapshots.archive().clear();
-      requireNonNull(syncMark).forgetTruncations();
       setLastAppliedTermIndex(TermIndex.valueOf(position.term(), position.index()));
       getLifeCycle().transition(LifeCycle.State.RUNNING);
       applied.raiseTo(position.index());
@@ -398,11 +359,14 @@ public final class ReplicatedState extends BaseStateMachine {
   }
 
   private void install(SnapshotDirectories.Checkpoint checkpoint) throws IOException {
-    SnapshotDirectories.dropDigests(checkpoint.folder());
-    replaceRows(() -> state.store().replaceWith(checkpoint.folder()));
+    SnapshotDirectories.dropDigests(checkpoint.directory());
+    replaceRows(() -> state.store().replaceWith(checkpoint.directory()));
     if (!state.store().applied().equals(checkpoint.position())) {
       throw new IOException(
-          checkpoint.folder() + " holds " + state.store().applied() + " and not what it is named");
+          checkpoint.directory()
+              + " holds "
+              + state.store().applied()
+              + " and not what it is named");
     }
   }
 
@@ -414,52 +378,25 @@ public final class ReplicatedState extends BaseStateMachine {
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
-    MembersFile file = members;
-    RaftConfigurationProto newest = configuration;
-    if (file != null) {
-      try {
-        newest = file.settle(term, index, configuration);
-      } catch (IOException e) {
-        fail(e);
-      }
-    }
-    membership.onMembers(RaftPeers.membersOfBoth(newest));
-  }
-
-  /** Ratis calls it on its log thread before it syncs the log up to an index. */
-  @Override
-  public CompletableFuture<Void> flush(long index) {
-    LogDirectory known = logDirectory;
-    if (known == null) {
-      return CompletableFuture.failedFuture(
-          new IllegalStateException("the log is written before it was opened"));
+    if (isBroken) {
+      return;
     }
     try {
-      known.beforeSegmentSync(writer.openSegment());
-      writer.markAfterSync(requireNonNull(syncMark), index);
-      return CompletableFuture.completedFuture(null);
-    } catch (IOException e) {
+      disk.invariants().beforeApply(index);
+      disk.onApplied(
+          LogEntryProto.newBuilder()
+              .setTerm(term)
+              .setIndex(index)
+              .setConfigurationEntry(configuration)
+              .build());
+    } catch (IOException | IllegalStateException e) {
       fail(e);
-      return CompletableFuture.failedFuture(e);
-    }
-  }
-
-  /** Ratis calls it before it queues the removal of the entries from an index on. */
-  @Override
-  public CompletableFuture<Void> truncate(long index) {
-    try {
-      return requireNonNull(syncMark).beforeTruncation(index);
-    } catch (IOException e) {
-      fail(e);
-      // A failed future would not keep Ratis from truncating.
-      throw new UncheckedIOException(e);
     }
   }
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-    entries.fail();
-    fail(cause);
+    disk.onLogFailed(cause);
   }
 
   private void fail(Throwable cause) {

@@ -1,6 +1,6 @@
 /**
- * The format of a log entry, and the rule that a term, a vote or an entry is on disk before another
- * node hears of it.
+ * The format of a log entry, the node's part in writing Raft's files ({@code RaftDisk}), and the
+ * checks of Raft's rules ({@code RaftInvariants}).
  */
 @NullMarked
 package dev.trivet.replicate.log;

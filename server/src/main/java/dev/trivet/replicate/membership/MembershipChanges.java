@@ -1,7 +1,5 @@
 package dev.trivet.replicate.membership;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -167,8 +165,6 @@ public final class MembershipChanges implements Membership {
     }
     if (System.nanoTime() - since > TimeUnit.SECONDS.toNanos(KNOWN_SECONDS)) {
       LOG.warn(
-          getMarker(
-              "MembershipChanges.has-not-heard-in-s-that-it-is-a-member-if-the-leader-goes-aw"),
           "{} has not learned of its membership within {} s: if the leader fails first, it cannot"
               + " vote",
           name,
@@ -241,7 +237,7 @@ public final class MembershipChanges implements Membership {
       if (change == null) {
         return null;
       }
-      requireMajorityAnswers(change);
+      requireMajorityResponds(change);
       // So a journal's holders are at most one change behind the voters, and every majority of
       // the voters can recover it.
       return CompletableFuture.runAsync(closeJournals, Thread::startVirtualThread)
@@ -362,21 +358,21 @@ public final class MembershipChanges implements Membership {
    * Requires a majority of the new voters to be responsive. A change needs both the old and the new
    * majority, so it could otherwise start and never finish, and block all writes.
    */
-  private void requireMajorityAnswers(Change change) {
+  private void requireMajorityResponds(Change change) {
     if (change.voters.isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the last voter cannot be removed");
     }
-    Set<String> answering = new HashSet<>();
-    answering.add(division.getId().toString());
+    Set<String> responding = new HashSet<>();
+    responding.add(division.getId().toString());
     for (ServerRpcProto follower :
         division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList()) {
       if (follower.getLastRpcElapsedTimeMs() <= maxSilenceMillis) {
-        answering.add(follower.getId().getId().toStringUtf8());
+        responding.add(follower.getId().getId().toStringUtf8());
       }
     }
     List<String> silent = new ArrayList<>();
     for (RaftPeer voter : change.voters) {
-      if (!answering.contains(voter.getId().toString())) {
+      if (!responding.contains(voter.getId().toString())) {
         silent.add(RaftPeers.name(voter));
       }
     }

@@ -1,7 +1,5 @@
 package dev.trivet.replicate.membership;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.peer.Member;
@@ -77,11 +75,21 @@ public final class RemovalDetector {
    */
   public boolean isRemoved() {
     RaftConfiguration known = division.getRaftConf();
-    if (!RaftPeers.includes(known, division.getId())) {
-      return wasIn;
-    }
+    long index = known.getLogEntryIndex();
     long committed = division.getRaftLog().getLastCommittedIndex();
-    wasIn |= known.getLogEntryIndex() <= committed;
+    if (!RaftPeers.includes(known, division.getId())) {
+      // Until the removal is committed, it may be replaced, or need this node's vote.
+      return wasIn
+          && (index <= committed
+              || askOthers().stream()
+                  .anyMatch(response ->
+                      !response.getIsMember() && response.getConfigurationIndex() >= index));
+    }
+    wasIn |= index <= committed;
+    return isLeftOut(index, committed, known.getCurrentPeers().size(), askOthers());
+  }
+
+  private List<StandingResponse> askOthers() {
     List<CompletableFuture<StandingResponse>> asked = new ArrayList<>();
     for (Member other : peers.others()) {
       asked.add(
@@ -92,11 +100,7 @@ public final class RemovalDetector {
                 return SILENT;
               }));
     }
-    return isLeftOut(
-        known.getLogEntryIndex(),
-        committed,
-        known.getCurrentPeers().size(),
-        asked.stream().map(CompletableFuture::join).toList());
+    return asked.stream().map(CompletableFuture::join).toList();
   }
 
   /**
@@ -113,7 +117,7 @@ public final class RemovalDetector {
       long known, long committed, int voters, List<StandingResponse> responses) {
     List<Long> without =
         responses.stream()
-            .filter(answer -> !answer.getIsMember())
+            .filter(response -> !response.getIsMember())
             .map(StandingResponse::getConfigurationIndex)
             .filter(index -> index > Math.min(known, committed))
             .toList();
@@ -126,7 +130,6 @@ public final class RemovalDetector {
     TrivetException rejection = PeerErrors.known(failure);
     if (rejection.code() == ErrorCode.WRONG_CLUSTER && foreign.add(other.name())) {
       LOG.warn(
-          getMarker("Belonging.at-is-of-another-cluster-than-this-node-s-data-folder-start-"),
           "{} at {} belongs to another cluster than this node's data directory: {}; start this node with its"
               + " own directory, or with an empty one and run trivet cluster add",
           other.name(),

@@ -4,8 +4,8 @@ package dev.trivet.replicate.propose;
  * Decides how long to delay the next entry. An entry costs about the same with one command or a
  * hundred, and a client that writes in a loop returns soon after its response. Sending as soon as
  * the first client returns would make two half-empty entries per round. The next entry therefore
- * waits for as many commands as the last one answered or held up, but no longer than the last entry
- * took.
+ * waits for as many commands as the last one completed or held up, but no longer than the last
+ * entry took.
  *
  * <p>Each wait that gains nothing is followed by a growing number of entries that do not wait. A
  * single writer never waits.
@@ -31,12 +31,12 @@ final class BatchLinger {
   /**
    * Records that the entry in flight has completed.
    *
-   * @param answered the commands in the entry
+   * @param completed the commands in the entry
    * @param waiting the commands queued after it
    * @param took nanoseconds since the entry was sent
    */
-  synchronized void ended(int answered, int waiting, long took, long now) {
-    expected = answered + waiting;
+  synchronized void ended(int completed, int waiting, long took, long now) {
+    expected = completed + waiting;
     hasWaited = false;
     if (entriesWithoutWait > 0) {
       entriesWithoutWait--;

@@ -37,20 +37,20 @@ public final class ForwardedGroup {
     for (int i = 0; i < proposed.size(); i++) {
       int place = i;
       responses.add(
-          proposed.get(i).handle((committed, failure) -> answer(place, committed, failure)));
+          proposed.get(i).handle((committed, failure) -> result(place, committed, failure)));
     }
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
         .thenRun(() -> send(responses, target));
   }
 
-  private static ProposeAnswer answer(
+  private static ProposeAnswer result(
       int place, @Nullable Committed committed, @Nullable Throwable failure) {
-    ProposeAnswer.Builder answer = ProposeAnswer.newBuilder().setPlace(place);
+    ProposeAnswer.Builder result = ProposeAnswer.newBuilder().setPlace(place);
     if (committed != null) {
-      return answer.setIndex(committed.index()).setOutcome(committed.outcome()).build();
+      return result.setIndex(committed.index()).setOutcome(committed.outcome()).build();
     }
     TrivetException known = PeerErrors.known(requireNonNull(failure, "neither done nor failed"));
-    return answer
+    return result
         .setError(known.code().name())
         .setMessage(String.valueOf(known.getMessage()))
         .build();
@@ -61,14 +61,14 @@ public final class ForwardedGroup {
     ProposeResponse.Builder message = ProposeResponse.newBuilder();
     int bytes = 0;
     for (CompletableFuture<ProposeAnswer> done : responses) {
-      ProposeAnswer answer = done.join();
-      if (bytes > 0 && bytes + answer.getSerializedSize() > MESSAGE_BYTES) {
+      ProposeAnswer result = done.join();
+      if (bytes > 0 && bytes + result.getSerializedSize() > MESSAGE_BYTES) {
         target.accept(message.build());
         message.clear();
         bytes = 0;
       }
-      message.addAnswers(answer);
-      bytes += answer.getSerializedSize();
+      message.addAnswers(result);
+      bytes += result.getSerializedSize();
     }
     target.accept(message.build());
   }

@@ -159,7 +159,7 @@ public final class Forwarding {
       }
       ProposeRequest.Builder request = ProposeRequest.newBuilder();
       group.forEach(waiting -> request.addCommands(waiting.command()));
-      Answers responses = new Answers(this, group);
+      Responses responses = new Responses(this, group);
       try {
         stream.send(request.build(), responses);
       } catch (RuntimeException e) {
@@ -170,24 +170,24 @@ public final class Forwarding {
   }
 
   /** Receives the results of one call. Each identifies its command by its position in the batch. */
-  private static final class Answers implements StreamObserver<ProposeResponse> {
+  private static final class Responses implements StreamObserver<ProposeResponse> {
     private final Lane lane;
     private final List<Waiting> group;
 
-    Answers(Lane lane, List<Waiting> group) {
+    Responses(Lane lane, List<Waiting> group) {
       this.lane = lane;
       this.group = group;
     }
 
     @Override
     public void onNext(ProposeResponse response) {
-      for (ProposeAnswer answer : response.getAnswersList()) {
-        CompletableFuture<Committed> future = group.get(answer.getPlace()).future();
-        TrivetException refusal = refusal(answer);
-        if (refusal == null) {
-          future.complete(new Committed(answer.getIndex(), answer.getOutcome()));
+      for (ProposeAnswer result : response.getAnswersList()) {
+        CompletableFuture<Committed> future = group.get(result.getPlace()).future();
+        TrivetException rejection = rejection(result);
+        if (rejection == null) {
+          future.complete(new Committed(result.getIndex(), result.getOutcome()));
         } else {
-          future.completeExceptionally(refusal);
+          future.completeExceptionally(rejection);
         }
       }
     }
@@ -211,10 +211,10 @@ public final class Forwarding {
       group.forEach(waiting -> waiting.future().completeExceptionally(failure));
     }
 
-    private static @Nullable TrivetException refusal(ProposeAnswer answer) {
-      return answer.getError().isEmpty()
+    private static @Nullable TrivetException rejection(ProposeAnswer result) {
+      return result.getError().isEmpty()
           ? null
-          : PeerErrors.named(answer.getError(), answer.getMessage());
+          : PeerErrors.named(result.getError(), result.getMessage());
     }
 
     private static TrivetException onTheWay(Throwable failure) {

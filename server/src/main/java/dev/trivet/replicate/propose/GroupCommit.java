@@ -189,7 +189,7 @@ public final class GroupCommit implements AutoCloseable {
   /** Builds and submits the entries that may be sent now. Runs on the event loop. */
   private void appendWaiting() {
     try {
-      while (!isClosed && maySetOut()) {
+      while (!isClosed && maySend()) {
         appendNext();
       }
     } catch (RuntimeException | Error e) {
@@ -198,7 +198,7 @@ public final class GroupCommit implements AutoCloseable {
     }
   }
 
-  private boolean maySetOut() {
+  private boolean maySend() {
     if (queue.isEmpty()) {
       return false;
     }
@@ -267,7 +267,7 @@ public final class GroupCommit implements AutoCloseable {
               ended(flight);
               if (failure instanceof TrivetException known) {
                 batch.fail(known);
-              } else if (!batch.isAnswered()) {
+              } else if (!batch.hasResponded()) {
                 batch.fail(
                     ErrorCode.OUTCOME_UNKNOWN.exception(
                         "the log responded before the command was applied here"));

@@ -21,7 +21,7 @@ public final class PendingProposals {
    */
   private volatile boolean isReached;
 
-  private volatile boolean isAnswered;
+  private volatile boolean hasResponded;
 
   PendingProposals(long stampedMillis, List<Waiting> waiting) {
     this.stampedMillis = stampedMillis;
@@ -54,12 +54,12 @@ public final class PendingProposals {
     for (int i = 0; i < waiting.size(); i++) {
       waiting.get(i).future().complete(new Committed(index, outcomes.get(i)));
     }
-    isAnswered = true;
+    hasResponded = true;
   }
 
   /** Whether every command has its outcome. */
-  boolean isAnswered() {
-    return isAnswered;
+  boolean hasResponded() {
+    return hasResponded;
   }
 
   /** Fails the commands that have not completed. */

@@ -39,12 +39,12 @@ final class ProposeStream {
   /**
    * Sends a batch.
    *
-   * @param answers completed once every command has a result, or failed; possibly before this
+   * @param results completed once every command has a result, or failed; possibly before this
    *     returns
    */
-  void send(ProposeRequest group, StreamObserver<ProposeResponse> answers) {
+  void send(ProposeRequest group, StreamObserver<ProposeResponse> results) {
     Open stream = stream();
-    while (!stream.send(group, new Group(group, answers))) {
+    while (!stream.send(group, new Group(group, results))) {
       // The stream ended before it accepted the batch.
       ended(stream);
       stream = stream();
@@ -71,12 +71,12 @@ final class ProposeStream {
 
   /** One batch of commands. */
   private static final class Group {
-    final StreamObserver<ProposeResponse> answers;
+    final StreamObserver<ProposeResponse> results;
     final long sentNanos = System.nanoTime();
     int unanswered;
 
-    Group(ProposeRequest request, StreamObserver<ProposeResponse> answers) {
-      this.answers = answers;
+    Group(ProposeRequest request, StreamObserver<ProposeResponse> results) {
+      this.results = results;
       this.unanswered = request.getCommandsCount();
     }
   }
@@ -160,9 +160,9 @@ final class ProposeStream {
           groups.remove(response.getGroup());
         }
       }
-      group.answers.onNext(response);
+      group.results.onNext(response);
       if (isLast) {
-        group.answers.onCompleted();
+        group.results.onCompleted();
       }
     }
 
@@ -182,7 +182,7 @@ final class ProposeStream {
         groups.clear();
       }
       ended(this);
-      lost.forEach(group -> group.answers.onError(failure));
+      lost.forEach(group -> group.results.onError(failure));
     }
 
     @Override

@@ -1,7 +1,5 @@
 package dev.trivet.replicate.ratis;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Directories;
 import java.io.ByteArrayOutputStream;
@@ -88,9 +86,9 @@ public final class HardStateFile {
   }
 
   /** Returns when the vote is on disk. */
-  public void write(RaftStorageMetadata told) throws IOException {
+  public void write(RaftStorageMetadata sent) throws IOException {
     HardStateSlot next =
-        new HardStateSlot(number + 1, told.getTerm(), told.getVotedFor().toString());
+        new HardStateSlot(number + 1, sent.getTerm(), sent.getVotedFor().toString());
     // Opened for each write: Ratis interrupts threads that request votes, which closes the channel.
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       next.writeTo(channel);
@@ -113,26 +111,20 @@ public final class HardStateFile {
       if (!Files.exists(copy)) {
         if (kept == null && isUnborn(current)) {
           LOG.warn(
-              getMarker("VoteCopy.cannot-be-read-and-nobody-was-told-anything-it-begins-anew"),
               "{} is unreadable, but this node has no log and has never voted; reinitializing it",
               file);
           restore(file, new HardStateSlot(0, 0, ""));
         }
       } else {
-        HardStateSlot told = HardStateSlot.newest(copy);
-        if (kept == null || kept.isOlderThan(told)) {
+        HardStateSlot sent = HardStateSlot.newest(copy);
+        if (kept == null || kept.isOlderThan(sent)) {
           String why = kept == null ? "cannot be read" : "is older, with " + kept;
-          LOG.warn(
-              getMarker("VoteCopy.its-copy-takes-its-place"),
-              "{} {}: its copy, {}, takes its place",
-              file,
-              why,
-              told);
-          restore(file, told);
-        } else if (kept.isAnotherThan(told)) {
+          LOG.warn("{} {}: its copy, {}, takes its place", file, why, sent);
+          restore(file, sent);
+        } else if (kept.isAnotherThan(sent)) {
           throw ErrorCode.DATA_CORRUPT.exception(
               "%s has %s, but this node has sent %s: it must not continue under its old identity"
-                  .formatted(file, kept, told));
+                  .formatted(file, kept, sent));
         }
       }
     }
@@ -149,13 +141,13 @@ public final class HardStateFile {
   }
 
   private record Kept(long term, String vote) {
-    boolean isOlderThan(HardStateSlot told) {
-      return term < told.term() || (term == told.term() && vote.isEmpty() && told.isVote());
+    boolean isOlderThan(HardStateSlot sent) {
+      return term < sent.term() || (term == sent.term() && vote.isEmpty() && sent.isVote());
     }
 
     /** Whether the votes conflict: a node votes only once per term. */
-    boolean isAnotherThan(HardStateSlot told) {
-      return term == told.term() && told.isVote() && !vote.equals(told.vote());
+    boolean isAnotherThan(HardStateSlot sent) {
+      return term == sent.term() && sent.isVote() && !vote.equals(sent.vote());
     }
 
     @Override
@@ -180,10 +172,10 @@ public final class HardStateFile {
   }
 
   /** Writes the file as Ratis does. */
-  private static void restore(Path file, HardStateSlot told) throws IOException {
+  private static void restore(Path file, HardStateSlot sent) throws IOException {
     Properties content = new Properties();
-    content.setProperty(TERM, Long.toString(told.term()));
-    content.setProperty(VOTE, told.vote());
+    content.setProperty(TERM, Long.toString(sent.term()));
+    content.setProperty(VOTE, sent.vote());
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     content.store(bytes, null);
     Path draft = file.resolveSibling(RaftFiles.VOTE + ".new");

@@ -38,9 +38,9 @@ record HardStateSlot(long number, long term, String vote) {
   static void begin(Path file, HardStateSlot first) throws IOException {
     Path draft = file.resolveSibling(file.getFileName() + ".new");
     ByteBuffer slot = first.bytes();
-    ByteBuffer whole = ByteBuffer.allocate(2 * SLOT_BYTES);
-    whole.put((int) first.place(), slot, 0, slot.limit());
-    Directories.replaceFile(file, draft, whole);
+    ByteBuffer bytes = ByteBuffer.allocate(2 * SLOT_BYTES);
+    bytes.put((int) first.place(), slot, 0, slot.limit());
+    Directories.replaceFile(file, draft, bytes);
   }
 
   /** Writes the slot in place, without syncing it. */
@@ -79,9 +79,9 @@ record HardStateSlot(long number, long term, String vote) {
    * @throws dev.trivet.errors.TrivetException DATA_TOO_NEW; DATA_CORRUPT if both are damaged
    */
   static HardStateSlot newest(Path file) throws IOException {
-    byte[] whole = Files.readAllBytes(file);
-    HardStateSlot even = parse(file, whole, 0);
-    HardStateSlot odd = parse(file, whole, SLOT_BYTES);
+    byte[] bytes = Files.readAllBytes(file);
+    HardStateSlot even = parse(file, bytes, 0);
+    HardStateSlot odd = parse(file, bytes, SLOT_BYTES);
     HardStateSlot newest = even == null || (odd != null && odd.number > even.number) ? odd : even;
     if (newest == null) {
       throw ErrorCode.DATA_CORRUPT.exception(
@@ -90,12 +90,12 @@ record HardStateSlot(long number, long term, String vote) {
     return newest;
   }
 
-  private static @Nullable HardStateSlot parse(Path file, byte[] whole, int from) {
-    if (whole.length < from + HEAD_BYTES + Integer.BYTES) {
+  private static @Nullable HardStateSlot parse(Path file, byte[] bytes, int from) {
+    if (bytes.length < from + HEAD_BYTES + Integer.BYTES) {
       return null;
     }
     ByteBuffer slot =
-        ByteBuffer.wrap(whole, from, Math.min(SLOT_BYTES, whole.length - from)).slice();
+        ByteBuffer.wrap(bytes, from, Math.min(SLOT_BYTES, bytes.length - from)).slice();
     if (slot.getLong() != MAGIC) {
       return null;
     }

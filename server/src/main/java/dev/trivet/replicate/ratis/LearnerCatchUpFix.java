@@ -3,6 +3,7 @@ package dev.trivet.replicate.ratis;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.Learners;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 
@@ -59,7 +60,7 @@ public final class LearnerCatchUpFix {
         && members.getPreviousPeers().isEmpty()
         && follower.getMatchIndex() >= members.getLogEntryIndex()) {
       // Ratis makes this call only for members that join as voters.
-      RatisReflection.call(follower, "catchUp");
+      Learners.markCaughtUp(follower);
       isOver = true;
     }
   }

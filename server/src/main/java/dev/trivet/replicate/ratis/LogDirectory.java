@@ -24,11 +24,11 @@ public final class LogDirectory {
    * Called before each sync of the open segment. It does not query the file's attributes: see
    * {@link SegmentChannel}.
    *
-   * @param segment a new object each time a file is opened; null if unknown
+   * @param segment a new object each time a file is opened
    * @throws IOException also if the directory, and with it the entries, has disappeared
    */
-  public void beforeSegmentSync(@Nullable FileChannel segment) throws IOException {
-    if (segment == null || !segment.equals(synced) || !Files.exists(directory)) {
+  public void beforeSegmentSync(FileChannel segment) throws IOException {
+    if (!segment.equals(synced) || !Files.exists(directory)) {
       directories.sync(directory);
       synced = segment;
     }

@@ -1,75 +1,121 @@
 package dev.trivet.replicate.ratis;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Keeps Ratis's configuration file correct. A node reads the members from it at startup if its log
- * does not reach back far enough.
+ * The file of the newest configuration that was applied or that came with a snapshot. Ratis reads
+ * the members from it at startup if its log does not reach back far enough.
  *
- * <p>Ratis writes the file from two threads, when a configuration is applied and when a snapshot
- * starts to arrive, and both use the same temporary file. The last writer may have the older
- * configuration, or the file may hold parts of both. After a restart, the configurations after the
- * last snapshot are applied again, oldest first.
- *
- * <p>Invariant: once both threads have written and reported, the file has the newest configuration
- * that this or an earlier process reported.
+ * <p>A received snapshot has its configuration in its own directory until this file has it, so that
+ * one rename puts both in place. Thread-safe.
  */
 public final class MembersFile {
   static final String NAME = "raft-meta.conf";
 
+  /** The configuration's file in the directory of the snapshots. */
+  private static final String ATTACHED = "members";
+
   private final Path file;
   private final DirectorySync directories;
-  private final RaftStorage storage;
   private LogEntryProto newest;
   private long newestTerm;
 
   public MembersFile(RaftStorage storage, DirectorySync directories) throws IOException {
-    this.storage = storage;
-    this.file = storage.getStorageDir().getCurrentDir().toPath().resolve(NAME);
+    Path current = storage.getStorageDir().getCurrentDir().toPath();
+    this.file = current.resolve(NAME);
     this.directories = directories;
-    this.newest = read();
+    this.newest = read(current);
     this.newestTerm = newest.getTerm();
   }
 
   /**
-   * Must be called for each change, after Ratis has written it.
+   * Durably stores a configuration, unless the file has a newer one: after a restart, those after
+   * the last snapshot are applied again.
    *
-   * @param term the term of the entry that made the change; 0 if it came with a snapshot. It then
-   *     has the term of the sending leader, because each leader starts its term with such an entry
-   * @param index the index of that entry
+   * @param entry its term is 0 if it came with a snapshot
+   * @param currentTerm the term that such an entry then has, because each leader starts its term
+   *     with a configuration
    * @return the newest configuration
    */
-  public synchronized RaftConfigurationProto settle(
-      long term, long index, RaftConfigurationProto members) throws IOException {
-    LogEntryProto told =
-        LogEntryProto.newBuilder()
-            .setTerm(term)
-            .setIndex(index)
-            .setConfigurationEntry(members)
-            .build();
-    long leaderTerm = term == 0 ? storage.getMetadataFile().getMetadata().getTerm() : term;
-    if (leaderTerm > newestTerm || (leaderTerm == newestTerm && index >= newest.getIndex())) {
-      newest = told;
-      newestTerm = leaderTerm;
-    }
-    if (!read().equals(newest)) {
-      Path draft = file.resolveSibling(NAME + ".new");
-      Directories.replaceFile(file, draft, ByteBuffer.wrap(newest.toByteArray()));
+  public synchronized RaftConfigurationProto store(LogEntryProto entry, long currentTerm)
+      throws IOException {
+    long term = entry.getTerm() == 0 ? currentTerm : entry.getTerm();
+    if (term > newestTerm || (term == newestTerm && entry.getIndex() >= newest.getIndex())) {
+      if (!entry.equals(newest)) {
+        Directories.replaceFile(
+            file, file.resolveSibling(NAME + ".new"), ByteBuffer.wrap(entry.toByteArray()));
+      }
       directories.sync(file.resolveSibling("."));
+      newest = entry;
+      newestTerm = term;
     }
     return newest.getConfigurationEntry();
   }
 
-  private LogEntryProto read() throws IOException {
-    return read(storage.getStorageDir().getCurrentDir().toPath());
+  /** Adds the configuration to a snapshot that has arrived. The caller syncs that directory. */
+  public static void attach(Path arrival, LogEntryProto entry) throws IOException {
+    Files.write(arrival.resolve(ATTACHED), entry.toByteArray());
+  }
+
+  /** Removes it from the installed snapshot, once it is stored. */
+  public static void detach(Path snapshots) throws IOException {
+    Files.delete(snapshots.resolve(ATTACHED));
+  }
+
+  /** Completes an installation that a crash has interrupted. Call it before Ratis starts. */
+  public static void finishInstallation(Path current) throws IOException {
+    Path snapshots = current.resolveSibling(RaftStorageDirectory.STATE_MACHINE_DIR_NAME);
+    if (Files.exists(snapshots.resolve(ATTACHED))) {
+      // A killed process may not have synced the snapshot's place.
+      Directories.sync(current.resolveSibling("."));
+      Files.move(
+          snapshots.resolve(ATTACHED), current.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+      Directories.sync(current);
+      Directories.sync(snapshots);
+    }
+  }
+
+  /**
+   * Restores a damaged file from the log. Call it before the log is opened.
+   *
+   * @param snapshotIndex the entries after it will be applied again
+   * @throws dev.trivet.errors.TrivetException DATA_CORRUPT if the log lacks the members too. The
+   *     node would fall back to the initial ones
+   */
+  public synchronized void repair(long snapshotIndex) throws IOException {
+    if (newest.hasConfigurationEntry() || !Files.exists(file)) {
+      return;
+    }
+    List<LogEntryProto> inLog = new ArrayList<>();
+    for (Segment segment : Segment.in(file.resolveSibling("."))) {
+      int _ =
+          segment.read(entry -> {
+            if (entry.hasConfigurationEntry()) {
+              inLog.add(entry);
+            }
+          });
+    }
+    if (inLog.isEmpty()) {
+      throw ErrorCode.DATA_CORRUPT.exception(file + " is damaged" + TornTail.REMEDY);
+    }
+    for (LogEntryProto entry : inLog) {
+      if (entry.getIndex() <= snapshotIndex) {
+        var _ = store(entry, entry.getTerm());
+      }
+    }
   }
 
   /** The entry in a log's directory; the default one if the file is absent or incomplete. */

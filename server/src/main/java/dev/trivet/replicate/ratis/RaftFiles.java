@@ -2,11 +2,9 @@ package dev.trivet.replicate.ratis;
 
 import dev.trivet.store.Directories;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.apache.ratis.server.RaftServer;
 
 /** The location of Ratis's term, vote and log: {@code raft/GROUP/current} in the data directory. */
 public final class RaftFiles {
@@ -18,13 +16,13 @@ public final class RaftFiles {
 
   private RaftFiles() {}
 
-  static Path folder(Path dataDirectory) {
+  static Path root(Path dataDirectory) {
     return dataDirectory.toAbsolutePath().resolve(DIRECTORY);
   }
 
   /** The directory of a cluster's Raft group, which may not exist. */
   public static Path group(Path dataDirectory, String clusterId) {
-    return folder(dataDirectory)
+    return root(dataDirectory)
         .resolve(RaftPeers.group(clusterId, List.of()).getGroupId().getUuid().toString());
   }
 
@@ -42,29 +40,20 @@ public final class RaftFiles {
         .toList();
   }
 
-  /** The newest term in the file. Ratis raises the term in memory first. */
-  public static long writtenTerm(RaftServer.Division replica) {
-    try {
-      return replica.getRaftStorage().getMetadataFile().getMetadata().getTerm();
-    } catch (IOException e) {
-      throw new UncheckedIOException("the file of term and vote cannot be read", e);
-    }
-  }
-
   /** Syncs the directory entries of a started replica. */
   public static void sync(Path dataDirectory) throws IOException {
     for (Path group : groups(dataDirectory)) {
       Directories.sync(group.resolve(CURRENT));
       Directories.sync(group);
     }
-    Directories.sync(folder(dataDirectory));
+    Directories.sync(root(dataDirectory));
   }
 
   private static List<Path> groups(Path dataDirectory) throws IOException {
-    if (!Files.isDirectory(folder(dataDirectory))) {
+    if (!Files.isDirectory(root(dataDirectory))) {
       return List.of();
     }
-    try (var groups = Files.list(folder(dataDirectory))) {
+    try (var groups = Files.list(root(dataDirectory))) {
       return groups.toList();
     }
   }

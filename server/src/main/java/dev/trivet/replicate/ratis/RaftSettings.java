@@ -42,7 +42,7 @@ public final class RaftSettings {
   public static RaftProperties of(ReplicaConfig config, ReplicaTimings replicaTimings) {
     RaftProperties settings = new RaftProperties();
     RaftServerConfigKeys.setStorageDir(
-        settings, List.of(RaftFiles.folder(config.dataDirectory()).toFile()));
+        settings, List.of(RaftFiles.root(config.dataDirectory()).toFile()));
     RaftConfigKeys.Rpc.setType(settings, new TrivetRpcType());
     elections(settings, config);
     RaftServerConfigKeys.setStagingTimeout(
@@ -96,9 +96,11 @@ public final class RaftSettings {
     // Cached segments are on the heap, each as large as its file. They, not the stored data,
     // determine the duration of a full garbage collection.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(settings, 2);
-    // Entries arrive in order on one stream and nothing blocks in between, so passing each through
-    // two more threads would only add wakeups.
+    // Otherwise Ratis appends on another thread, which defeats the corrections AtomicAppend and
+    // AppendedMembers and can lose committed entries.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
+    // RaftInvariants reads the log under this lock.
+    RaftServerConfigKeys.Log.setReadLockEnabled(settings, true);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(settings, true);
     RaftServerConfigKeys.Log.setPurgeGap(settings, 1);
     // A follower that is a little behind needs entries and not a snapshot.

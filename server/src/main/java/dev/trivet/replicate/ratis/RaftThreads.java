@@ -1,7 +1,5 @@
 package dev.trivet.replicate.ratis;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +23,7 @@ public final class RaftThreads extends ThreadGroup {
   @Override
   public void uncaughtException(Thread thread, Throwable failure) {
     if (failure instanceof IllegalStateException && isClosing.getAsBoolean()) {
-      LOG.debug(
-          getMarker("RaftThreads.failed-while-closing"),
-          "thread {} failed while the replica was closing",
-          thread.getName(),
-          failure);
+      LOG.debug("thread {} failed while the replica was closing", thread.getName(), failure);
     } else {
       super.uncaughtException(thread, failure);
     }

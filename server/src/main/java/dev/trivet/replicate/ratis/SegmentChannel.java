@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Source: "Multigrain Timestamps" in the kernel's file system documentation.
  */
-final class SegmentChannel extends FileChannel {
+public final class SegmentChannel extends FileChannel {
   /**
    * Space is preallocated in writes of this size. The kernel caches a file in units as large as the
    * writes, and visits all blocks of a unit for each entry that is synced in it.
@@ -37,18 +37,18 @@ final class SegmentChannel extends FileChannel {
   /** Runs after the next sync. */
   private @Nullable Action afterSync;
 
-  interface Action {
+  public interface Action {
     void run() throws IOException;
   }
 
-  SegmentChannel(FileChannel file, LatencyHistogram fsyncs) throws IOException {
+  public SegmentChannel(FileChannel file, LatencyHistogram fsyncs) throws IOException {
     this.fsyncs = fsyncs;
     this.file = file;
     this.size = file.size();
     this.position = file.position();
   }
 
-  void afterNextSync(Action action) {
+  public void afterNextSync(Action action) {
     afterSync = action;
   }
 
@@ -63,8 +63,10 @@ final class SegmentChannel extends FileChannel {
   }
 
   @Override
-  public FileChannel position(long at) {
-    throw unused();
+  public FileChannel position(long at) throws IOException {
+    file.position(at);
+    position = at;
+    return this;
   }
 
   @Override

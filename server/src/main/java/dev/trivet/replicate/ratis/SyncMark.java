@@ -7,11 +7,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -52,28 +50,9 @@ public final class SyncMark {
   private Future<?> lastSync = CompletableFuture.completedFuture(null);
 
   // Guarded by this object's monitor.
-  private final List<Truncation> truncations = new ArrayList<>();
   private long index;
   private @Nullable FileChannel channel;
   private boolean isClosed;
-
-  /** A truncation that Ratis has queued. Earlier writes may still be synced before it. */
-  private final class Truncation extends CompletableFuture<Void> {
-    private final long lastKept;
-
-    Truncation(long lastKept) {
-      this.lastKept = lastKept;
-    }
-
-    /** Ratis's log thread calls this when it has truncated the files, and offers no other hook. */
-    @Override
-    public Void get() throws InterruptedException, ExecutionException {
-      synchronized (SyncMark.this) {
-        truncations.remove(this);
-      }
-      return super.get();
-    }
-  }
 
   /** Continues the mark in a directory of log segments. */
   public SyncMark(Path log) throws IOException {
@@ -99,12 +78,9 @@ public final class SyncMark {
    * @throws dev.trivet.errors.TrivetException DATA_CORRUPT
    */
   public static void requireSegments(Path log, long snapshot) throws IOException {
-    try (DirectoryStream<Path> open = Files.newDirectoryStream(log, TornTail.OPEN_SEGMENT + "*")) {
-      if (open.iterator().hasNext()) {
-        return;
-      }
-    }
-    long last = Math.max(snapshot, ReplayedSegments.lastClosedIn(log));
+    List<Segment> segments = Segment.in(log);
+    // The open segment counts as endless.
+    long last = segments.isEmpty() ? snapshot : Math.max(snapshot, segments.getLast().lastIndex());
     long synced = read(log);
     if (last < synced) {
       throw ErrorCode.DATA_CORRUPT.exception(
@@ -122,7 +98,7 @@ public final class SyncMark {
   }
 
   /** The log is durable up to an entry. Called on Ratis's log thread. */
-  void synced(long last) throws IOException {
+  public void synced(long last) throws IOException {
     try {
       var _ = Uninterruptibles.getUninterruptibly(lastSync);
     } catch (ExecutionException e) {
@@ -136,9 +112,6 @@ public final class SyncMark {
       return;
     }
     index = last;
-    for (Truncation each : truncations) {
-      index = Math.min(index, each.lastKept);
-    }
     if (channel == null) {
       channel = open(file);
     }
@@ -155,28 +128,19 @@ public final class SyncMark {
         });
   }
 
-  /** Ratis is about to remove the entries from an index on. The result is for Ratis. */
-  public synchronized CompletableFuture<Void> beforeTruncation(long first) throws IOException {
-    Truncation truncation = new Truncation(first - 1);
-    truncations.add(truncation);
-    if (index >= first) {
-      index = first - 1;
+  /** Ratis is about to remove the entries after an index. No write of the log is pending. */
+  public synchronized void lowerTo(long lastKept) throws IOException {
+    if (index > lastKept) {
+      index = lastKept;
       // A channel of its own, because an interrupt of this thread would close it.
       try (FileChannel opened = open(file)) {
         write(opened, index);
         opened.force(false);
       }
     }
-    truncation.complete(null);
-    return truncation;
   }
 
-  /** Ratis has dropped its queued writes and truncations for a received snapshot. */
-  public synchronized void forgetTruncations() {
-    truncations.clear();
-  }
-
-  /** Leaves the file alone from now on, except that a queued truncation still lowers the index. */
+  /** Leaves the file alone from now on, except that a truncation still lowers the index. */
   public synchronized void close() throws IOException {
     isClosed = true;
     syncs.shutdown();

@@ -1,7 +1,5 @@
 package dev.trivet.replicate.ratis;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import com.google.common.base.Throwables;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -11,16 +9,16 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.OptionalInt;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.apache.ratis.io.CorruptedFileException;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogFormat;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +49,6 @@ public final class TornTail {
       ": this node must not continue under its old identity. Empty its data directory, start it,"
           + " and add it with 'trivet cluster add NAME'";
 
-  private static final Pattern CLOSED_SEGMENT = Pattern.compile("log_(\\d+)-(\\d+)");
   private static final int SECTOR = 512;
   private static final int MAX_LENGTH_BYTES = 5;
   private static final int PAYLOAD_BITS = 7;
@@ -74,12 +71,14 @@ public final class TornTail {
   public static void cut(Path dataDirectory, long applied) throws IOException {
     for (Path directory : RaftFiles.logs(dataDirectory)) {
       long synced = SyncMark.read(directory);
-      requireClosedSegments(directory, synced);
       long last = synced;
-      try (DirectoryStream<Path> segments =
-          Files.newDirectoryStream(directory, OPEN_SEGMENT + "*")) {
-        for (Path segment : segments) {
+      List<Segment> segments = Segment.in(directory);
+      for (int i = 0; i < segments.size(); i++) {
+        Segment segment = segments.get(i);
+        if (segment.isOpen()) {
           last = Math.max(last, cutSegment(segment, synced, applied));
+        } else {
+          repairClosed(segment, i + 1 < segments.size() ? segments.get(i + 1) : null, synced);
         }
       }
       Directories.sync(directory);
@@ -90,22 +89,34 @@ public final class TornTail {
   }
 
   /**
-   * Ratis only warns if a closed segment ends before the last entry of its name. Above the synced
-   * index that is no damage: a truncation shortens the file before it renames it.
+   * Ratis only warns if a closed segment ends before the last entry of its name. That is no damage
+   * above the synced index, or if the next segment continues it: a truncation shortens the file
+   * before it renames it. The rename is made up for, because the mark will pass that entry.
    */
-  private static void requireClosedSegments(Path directory, long synced) throws IOException {
-    try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory)) {
-      for (Path segment : segments) {
-        Matcher name = CLOSED_SEGMENT.matcher(String.valueOf(segment.getFileName()));
-        if (!name.matches()) {
-          continue;
-        }
-        long missing = Long.parseLong(name.group(1)) + countEntries(segment);
-        if (missing <= Math.min(synced, Long.parseLong(name.group(2)))) {
-          throw ErrorCode.DATA_CORRUPT.exception(
-              "%s is damaged in entry %d%s".formatted(segment, missing, REMEDY));
-        }
-      }
+  private static void repairClosed(Segment segment, @Nullable Segment next, long synced)
+      throws IOException {
+    long missing = segment.firstIndex() + countEntries(segment.file());
+    if (missing > segment.lastIndex()) {
+      return;
+    }
+    if (next == null ? missing <= synced : missing != next.firstIndex()) {
+      throw ErrorCode.DATA_CORRUPT.exception(
+          "%s is damaged in entry %d%s".formatted(segment.file(), missing, REMEDY));
+    }
+    // Ratis deletes a segment without entries.
+    if (missing > segment.firstIndex()) {
+      requireNoRest(segment, missing);
+      Files.move(segment.file(), segment.closedAt(missing - 1), StandardCopyOption.ATOMIC_MOVE);
+    }
+  }
+
+  /** A truncation ends at an entry's border, so anything but zeros after that is damage. */
+  private static void requireNoRest(Segment segment, long missing) {
+    try {
+      var _ = segment.readEnd();
+    } catch (IOException e) {
+      throw ErrorCode.DATA_CORRUPT.exception(
+          "%s is damaged in entry %d%s".formatted(segment.file(), missing, REMEDY), e);
     }
   }
 
@@ -118,7 +129,7 @@ public final class TornTail {
               channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena).asByteBuffer());
       long count = 0;
       int start = Math.min(file.log.limit(), SegmentedRaftLogFormat.getHeaderLength());
-      while (file.isWhole(start)) {
+      while (file.isIntact(start)) {
         start = file.recordEnd(start);
         count++;
       }
@@ -136,7 +147,8 @@ public final class TornTail {
   }
 
   /** Returns the index of the last entry that stays. */
-  private static long cutSegment(Path segment, long synced, long applied) throws IOException {
+  private static long cutSegment(Segment open, long synced, long applied) throws IOException {
+    Path segment = open.file();
     try (FileChannel channel =
         FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       End end;
@@ -146,11 +158,10 @@ public final class TornTail {
                     channel
                         .map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena)
                         .asByteBuffer())
-                .findEnd(segment, synced, applied);
+                .findEnd(open, synced, applied);
       }
       if (end.position() < channel.size()) {
         LOG.warn(
-            getMarker("TornTail.ends-in-an-entry-that-was-half-written-at-byte-it-was-never-"),
             "{} ends in an entry that was half written at byte {}: it was never acknowledged and"
                 + " is truncated",
             segment,
@@ -170,12 +181,11 @@ public final class TornTail {
    */
   private record End(int position, long lastIndex) {}
 
-  private End findEnd(Path segment, long synced, long applied) {
-    String name = String.valueOf(segment.getFileName());
-    long first = Long.parseLong(name.substring(OPEN_SEGMENT.length()));
+  private End findEnd(Segment segment, long synced, long applied) {
+    long first = segment.firstIndex();
     long index = first;
     int start = Math.min(log.limit(), SegmentedRaftLogFormat.getHeaderLength());
-    while (isWhole(start)) {
+    while (isIntact(start)) {
       start = recordEnd(start);
       index++;
     }
@@ -188,12 +198,13 @@ public final class TornTail {
         || hasFlippedBit(start)
         || hasFlippedLength(start)) {
       throw ErrorCode.DATA_CORRUPT.exception(
-          "%s is damaged at byte %d, in entry %d%s".formatted(segment, start, index, REMEDY));
+          "%s is damaged at byte %d, in entry %d%s"
+              .formatted(segment.file(), start, index, REMEDY));
     }
     return new End(start, last);
   }
 
-  private boolean isWhole(int start) {
+  private boolean isIntact(int start) {
     if (start == log.limit() || SegmentedRaftLogFormat.isTerminator(log.get(start))) {
       return false;
     }

@@ -36,17 +36,17 @@ public final class PeerClient {
   private static final Duration LOOK_TIMEOUT = Duration.ofSeconds(2);
 
   private final PeerNetwork peers;
-  private final Supplier<ReadBarrierRequest> testimony;
+  private final Supplier<ReadBarrierRequest> localTermReport;
   private final LeaderCallContexts leaderCallContexts = new LeaderCallContexts();
   private final Forwarding forwarding;
   private final Map<Long, RequestCoalescer<Long>> barriers = new ConcurrentHashMap<>();
 
   /**
-   * @param testimony supplies this node's current term
+   * @param localTermReport supplies this node's current term
    */
-  public PeerClient(PeerNetwork peers, Supplier<ReadBarrierRequest> testimony) {
+  public PeerClient(PeerNetwork peers, Supplier<ReadBarrierRequest> localTermReport) {
     this.peers = peers;
-    this.testimony = testimony;
+    this.localTermReport = localTermReport;
     this.forwarding = new Forwarding(peers, leaderCallContexts);
   }
 
@@ -71,12 +71,12 @@ public final class PeerClient {
   private CompletableFuture<Long> askBarrier(Member leader) {
     return new PeerCall(
             peers, leader, PeerCall.prompt(BARRIER_TIMEOUT), leaderCallContexts.of(leader))
-        .start(PeersGrpc.getReadBarrierMethod(), testimony.get())
+        .start(PeersGrpc.getReadBarrierMethod(), localTermReport.get())
         .thenApply(ReadBarrierResponse::getIndex);
   }
 
   CompletableFuture<ObserveTermResponse> observeTerm(Member member, VoterQuorum.Attempt attempt) {
-    CallOptions options = PeerCall.prompt(attempt.patience());
+    CallOptions options = PeerCall.prompt(attempt.timeout());
     if (attempt == VoterQuorum.Attempt.LAST) {
       // After a refused connection, a channel fails calls until it has reconnected, even while it
       // is connecting to a node that is up again.
@@ -90,8 +90,10 @@ public final class PeerClient {
   public CompletableFuture<HashHistory.@Nullable Digest> digest(Member member, long index) {
     return call(member, LOOK_TIMEOUT)
         .start(PeersGrpc.getDigestMethod(), DigestRequest.newBuilder().setIndex(index).build())
-        .thenApply(answer ->
-            answer.hasHash() ? new HashHistory.Digest(answer.getIndex(), answer.getHash()) : null);
+        .thenApply(response ->
+            response.hasHash()
+                ? new HashHistory.Digest(response.getIndex(), response.getHash())
+                : null);
   }
 
   /** Asks a member for the membership status of the node with this peer id. */
@@ -102,8 +104,8 @@ public final class PeerClient {
 
   /** Completes when the change has taken effect or was rejected. */
   public CompletableFuture<Void> changeMembers(
-      Member leader, ChangeMembersRequest change, Duration patience) {
-    return call(leader, patience)
+      Member leader, ChangeMembersRequest change, Duration timeout) {
+    return call(leader, timeout)
         .start(
             PeersGrpc.getChangeMembersMethod(),
             change,
@@ -112,7 +114,7 @@ public final class PeerClient {
         .thenApply(_ -> null);
   }
 
-  private PeerCall call(Member member, Duration patience) {
-    return new PeerCall(peers, member, PeerCall.prompt(patience), Context.ROOT);
+  private PeerCall call(Member member, Duration timeout) {
+    return new PeerCall(peers, member, PeerCall.prompt(timeout), Context.ROOT);
   }
 }

@@ -21,15 +21,15 @@ public interface VoterQuorum {
     /** The read fails without this response, so the request also waits for a connection. */
     LAST(Duration.ofSeconds(2));
 
-    private final Duration patience;
+    private final Duration timeout;
 
-    Attempt(Duration patience) {
-      this.patience = patience;
+    Attempt(Duration timeout) {
+      this.timeout = timeout;
     }
 
     /** The request's timeout. */
-    public Duration patience() {
-      return patience;
+    public Duration timeout() {
+      return timeout;
     }
   }
 

@@ -7,7 +7,7 @@ import dev.trivet.replicate.ratis.HardStateFile;
 import dev.trivet.replicate.ratis.MembersFile;
 import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RaftPeers;
-import dev.trivet.replicate.ratis.RaftSettings;
+import dev.trivet.replicate.ratis.Segment;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.LogPosition;
@@ -15,14 +15,8 @@ import dev.trivet.store.Store;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
-import org.apache.ratis.server.raftlog.segmented.LogSegment;
-import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the Raft files of a stopped node without changing them, and creates those of a new one. */
@@ -48,7 +42,7 @@ public final class OfflineLog {
   /** The newest checkpoint of the store; null if there is none. */
   public @Nullable Path newestCheckpoint() throws IOException {
     List<SnapshotDirectories.Checkpoint> all = SnapshotDirectories.in(group.resolve(SNAPSHOTS));
-    return all.isEmpty() ? null : all.getLast().folder();
+    return all.isEmpty() ? null : all.getLast().directory();
   }
 
   /**
@@ -58,34 +52,15 @@ public final class OfflineLog {
   public Replay replayInto(StateMachine state) throws IOException {
     Reader reader = new Reader(state);
     reader.noteMembers(MembersFile.read(group.resolve(CURRENT)));
-    List<LogSegmentPath> segments = segments();
+    Path log = group.resolve(CURRENT);
+    List<Segment> segments = Files.isDirectory(log) ? Segment.in(log) : List.of();
     for (int i = 0; i < segments.size(); i++) {
       // Damage in a segment that the store covers does not matter.
-      if (i + 1 == segments.size() || firstIndex(segments.get(i + 1)) > reader.last.index() + 1) {
+      if (i + 1 == segments.size() || segments.get(i + 1).firstIndex() > reader.last.index() + 1) {
         reader.read(segments.get(i));
       }
     }
     return new Replay(reader.last, reader.members, reader.damage);
-  }
-
-  private List<LogSegmentPath> segments() throws IOException {
-    if (!Files.isDirectory(group.resolve(CURRENT))) {
-      return List.of();
-    }
-    try (Stream<Path> files = Files.list(group.resolve(CURRENT))) {
-      return files
-          .filter(file -> file.toFile().length() > 0)
-          .map(LogSegmentPath::matchLogSegment)
-          .filter(Objects::nonNull)
-          .sorted(Comparator.comparingLong(OfflineLog::firstIndex))
-          .toList();
-    }
-  }
-
-  /** Segments are named log_FIRST-LAST or log_inprogress_FIRST. */
-  private static long firstIndex(LogSegmentPath segment) {
-    String name = String.valueOf(segment.getPath().getFileName());
-    return Long.parseLong(name.replaceAll("^.*_|-.*$", ""));
   }
 
   /** Creates an empty log that continues after the store's position, with the store as snapshot. */
@@ -108,20 +83,12 @@ public final class OfflineLog {
       this.last = state.store().applied();
     }
 
-    @SuppressWarnings("NullAway") // Ratis accepts null for the metrics.
-    void read(LogSegmentPath segment) {
+    void read(Segment segment) {
       if (!damage.isEmpty()) {
         return;
       }
       try {
-        int _ =
-            LogSegment.readSegmentFile(
-                segment.getPath().toFile(),
-                segment.getStartEnd(),
-                RaftSettings.MAX_RECORD,
-                CorruptionPolicy.EXCEPTION,
-                null,
-                this::accept);
+        int _ = segment.read(this::accept);
       } catch (IOException e) {
         damage = String.valueOf(e.getMessage());
       }

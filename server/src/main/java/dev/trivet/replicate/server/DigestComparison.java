@@ -1,7 +1,5 @@
 package dev.trivet.replicate.server;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerNetwork;
@@ -86,11 +84,7 @@ final class DigestComparison {
               difference
                   + "; a majority has another one: this node must restart without its data"));
     } else {
-      LOG.error(
-          getMarker("DigestComparison.no-majority-of-members-decides-who-is-wrong"),
-          "{}; no majority of {} members agrees on one state",
-          difference,
-          others.size() + 1);
+      LOG.error("{}; no majority of {} members agrees on one state", difference, others.size() + 1);
     }
   }
 
@@ -111,11 +105,7 @@ final class DigestComparison {
       var _ = applied.await(index).get(CATCH_UP_SECONDS, TimeUnit.SECONDS);
     } catch (java.util.concurrent.ExecutionException
         | java.util.concurrent.TimeoutException behind) {
-      LOG.debug(
-          getMarker("DigestComparison.entry-is-not-applied-here-yet"),
-          "entry {} is not applied here yet: {}",
-          index,
-          String.valueOf(behind));
+      LOG.debug("entry {} is not applied here yet: {}", index, String.valueOf(behind));
     }
   }
 

@@ -47,9 +47,9 @@ final class RaftEntrySink implements GroupCommit.EntrySink {
       reply = CompletableFuture.failedFuture(e);
     }
     return RaftFailures.unwrapped(
-        reply.handle((answer, failure) -> {
+        reply.handle((response, failure) -> {
           replicated.withdraw(call);
-          Throwable cause = failure == null ? answer.getException() : RaftFailures.cause(failure);
+          Throwable cause = failure == null ? response.getException() : RaftFailures.cause(failure);
           if (cause != null) {
             throw RaftFailures.graded(cause, pendingProposals);
           }

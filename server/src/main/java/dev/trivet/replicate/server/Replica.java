@@ -32,7 +32,6 @@ import dev.trivet.replicate.membership.RemovalDetector;
 import dev.trivet.replicate.propose.CommandGate;
 import dev.trivet.replicate.propose.GroupCommit;
 import dev.trivet.replicate.propose.RaftFailures;
-import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.read.PeerClient;
 import dev.trivet.replicate.read.ReadBarriers;
@@ -100,7 +99,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
     this.replicated = raft.replicated();
     this.applied = raft.applied();
     this.hashes = raft.hashes();
-    this.peerClient = new PeerClient(peers, this::testimony);
+    this.peerClient = new PeerClient(peers, this::localTermReport);
     this.barriers =
         new ReadBarriers(new VoterQuorum.OfRatis(division, peerClient), NetworkLoops::afterwards);
     this.appenders = raft.appenders();
@@ -268,7 +267,7 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   public Leadership leadership() {
     DivisionInfo info = division.getInfo();
     // Reports the persisted term, so that it never decreases after a restart.
-    long term = RaftFiles.writtenTerm(division);
+    long term = replicated.data().durableVote().getTerm();
     return new Leadership(term, leader(), info.isLeader() && info.isLeaderReady());
   }
 
@@ -350,10 +349,15 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
   public RaftStatistics statistics() {
     return new RaftStatistics(
         groupCommit.latency().snapshot(),
-        replicated.writer().fsyncLatency().snapshot(),
+        replicated.data().fsyncLatency().snapshot(),
         replicated.applyLatency().snapshot(),
         groupCommit.pendingCount(),
         stateDifferences());
+  }
+
+  /** Ratis's side of the replica, for tests. */
+  RaftServer.Division division() {
+    return division;
   }
 
   HashHistory hashes() {
@@ -386,11 +390,11 @@ public final class Replica implements CommandLog, Membership, AutoCloseable {
 
   /** Confirms a read index for a follower, which then waits until it has applied that index. */
   CompletableFuture<Long> confirmHere(ReadBarrierRequest follower) {
-    return barriers.confirm(follower).whenComplete((_, _) -> appenders.tellCommit());
+    return barriers.confirm(follower).whenComplete((_, _) -> appenders.sendCommitIndex());
   }
 
   /** This node's term and id, sent to the leader with a barrier request. */
-  private ReadBarrierRequest testimony() {
+  private ReadBarrierRequest localTermReport() {
     return ReadBarrierRequest.newBuilder().setTerm(newestTerm()).setMember(peerId()).build();
   }
 

@@ -5,7 +5,6 @@ import dev.trivet.duties.DutyRunner;
 import dev.trivet.duties.Schedule;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.replicate.membership.RemovalDetector;
-import dev.trivet.replicate.ratis.RaftFiles;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.apache.ratis.server.RaftServer;
@@ -21,12 +20,6 @@ final class ReplicaWatchdog implements AutoCloseable {
   /** A received snapshot may pause Ratis for a while; a longer pause counts as permanent. */
   private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(2).toNanos();
 
-  /**
-   * The consecutive checks in which the newest term may be in memory only. This is half a minute,
-   * because a disk may stall for seconds.
-   */
-  private static final int MAX_UNWRITTEN = 10;
-
   private final RaftServer server;
   private final RaftServer.Division division;
   private final RemovalDetector removalDetector;
@@ -36,8 +29,6 @@ final class ReplicaWatchdog implements AutoCloseable {
 
   /** When Ratis was first seen paused; 0 while it is not. */
   private long pausedSince;
-
-  private int unwritten;
 
   ReplicaWatchdog(
       RaftServer server,
@@ -66,11 +57,7 @@ final class ReplicaWatchdog implements AutoCloseable {
   private void step() throws InterruptedException {
     try {
       check();
-      // A node accepts no entries until its term is written, and the comparison would wait for
-      // them.
-      if (unwritten == 0) {
-        digests.round();
-      }
+      digests.round();
     } catch (RuntimeException e) {
       // A node that cannot tell whether its Raft server runs must not keep serving.
       onFatal.accept(e);
@@ -79,9 +66,9 @@ final class ReplicaWatchdog implements AutoCloseable {
   }
 
   private void check() {
-    LifeCycle.State whole = server.getLifeCycleState();
-    LifeCycle.State part = division.getInfo().getLifeCycleState();
-    boolean isOver = isOver(whole) || isOver(part);
+    LifeCycle.State ofServer = server.getLifeCycleState();
+    LifeCycle.State ofDivision = division.getInfo().getLifeCycleState();
+    boolean isOver = isOver(ofServer) || isOver(ofDivision);
     if ((isOver || !division.getInfo().isLeader()) && removalDetector.isRemoved()) {
       onFatal.accept(
           ErrorCode.NOT_A_MEMBER.exception(
@@ -89,25 +76,12 @@ final class ReplicaWatchdog implements AutoCloseable {
     } else if (isOver) {
       onFatal.accept(
           new IllegalStateException(
-              "Raft has shut itself down (%s, %s); see the lines before".formatted(whole, part)));
-    } else if (isPausedForGood(part)) {
-      onFatal.accept(new IllegalStateException("Raft is " + part + " for more than two minutes"));
-    } else if (isTermLost()) {
+              "Raft has shut itself down (%s, %s); see the lines before"
+                  .formatted(ofServer, ofDivision)));
+    } else if (isPausedForGood(ofDivision)) {
       onFatal.accept(
-          new IllegalStateException(
-              "term %d could not be written; see the lines before"
-                  .formatted(division.getInfo().getCurrentTerm())));
+          new IllegalStateException("Raft is " + ofDivision + " for more than two minutes"));
     }
-  }
-
-  /**
-   * Whether the term has stayed unwritten for too long. Ratis abandons an election if it cannot
-   * write the term, and waits for another node's election, so a single node would wait forever.
-   */
-  private boolean isTermLost() {
-    boolean isWritten = division.getInfo().getCurrentTerm() <= RaftFiles.writtenTerm(division);
-    unwritten = isWritten ? 0 : unwritten + 1;
-    return unwritten > MAX_UNWRITTEN;
   }
 
   private boolean isPausedForGood(LifeCycle.State state) {

@@ -43,9 +43,7 @@ final class StalledDiskMonitor implements AutoCloseable {
   private final Function<String, CompletableFuture<Void>> handOver;
   private final Duty duty =
       Duty.named("disk-watch", Schedule.timeCritical(Duration.ofMillis(LOOK_MILLIS)))
-          .logging(
-              DutyEvents.failingAs(
-                  getMarker("StalledDisk.a-look-at-this-node-s-disk-was-not-finished")))
+          .logging(DutyEvents.failingAs(getMarker("StalledDiskMonitor.check-failed")))
           .running(this::look);
 
   /** The flush index at the last check. */
@@ -105,7 +103,6 @@ final class StalledDiskMonitor implements AutoCloseable {
 
   private void handOverTo(String successor) {
     LOG.warn(
-        getMarker("StalledDisk.this-node-s-disk-has-stood-still-for-ms-is-to-lead"),
         "this node's disk has stalled for {} ms: transferring the leadership to {}",
         LIMIT * LOOK_MILLIS,
         successor);
@@ -116,11 +113,7 @@ final class StalledDiskMonitor implements AutoCloseable {
               if (failure != null) {
                 // The transfer may still have succeeded: this node must write the new term
                 // before it sees that.
-                LOG.warn(
-                    getMarker("StalledDisk.has-not-heard-that-leads"),
-                    "the transfer to {} is unconfirmed: {}",
-                    successor,
-                    failure.getMessage());
+                LOG.warn("the transfer to {} is unconfirmed: {}", successor, failure.getMessage());
               }
             });
   }

@@ -8,14 +8,13 @@ import dev.trivet.replicate.apply.AppliedIndex;
 import dev.trivet.replicate.apply.HashHistory;
 import dev.trivet.replicate.apply.ReplicatedState;
 import dev.trivet.replicate.ratis.HardStateFile;
+import dev.trivet.replicate.ratis.MembersFile;
+import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.ratis.RaftSettings;
 import dev.trivet.replicate.ratis.RaftThreads;
-import dev.trivet.replicate.ratis.RatisCheck;
-import dev.trivet.replicate.ratis.ReplayedSegments;
 import dev.trivet.replicate.ratis.TornTail;
 import dev.trivet.replicate.ratis.TrivetRpcType;
-import dev.trivet.replicate.ratis.UnappliedEntries;
 import dev.trivet.replicate.snapshot.LogRetention;
 import dev.trivet.replicate.snapshot.SnapshotSizeTrigger;
 import dev.trivet.replicate.transport.Appenders;
@@ -24,6 +23,7 @@ import dev.trivet.replicate.transport.RaftTransport;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.Directories;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.protocol.RaftGroup;
@@ -49,9 +49,11 @@ record StartedRaft(
       ReplicaObservers observers,
       ReplicaTimings replicaTimings)
       throws IOException {
-    RatisCheck.requireTestedVersion();
     HardStateFile.check(config.dataDirectory());
     TornTail.cut(config.dataDirectory(), state.store().applied().index());
+    for (Path log : RaftFiles.logs(config.dataDirectory())) {
+      MembersFile.finishInstallation(log);
+    }
     AppliedIndex applied = new AppliedIndex();
     HashHistory hashes = new HashHistory(state.store());
     ReplicatedState replicated =
@@ -82,16 +84,13 @@ record StartedRaft(
             .setStateMachine(replicated)
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
-    long lastClosed = ReplayedSegments.lastClosed(config.dataDirectory());
+    RaftServer.Division division = server.getDivision(group.getGroupId());
+    replicated.data().invariants().follow(division);
     try {
       server.start();
     } catch (CompletionException e) {
       throw TornTail.explain(e);
     }
-    RaftServer.Division division = server.getDivision(group.getGroupId());
-    ReplayedSegments.release(division, lastClosed);
-    replicated.entries().afterEach(UnappliedEntries.forgetting(division));
-    replicated.writer().follow(division);
     replicated.follow(division);
     return new StartedRaft(
         server, division, replicated, applied, hashes, appenders, leaderFailureDetector);

@@ -1,7 +1,5 @@
 package dev.trivet.replicate.snapshot;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,14 +77,13 @@ public final class LogArchive {
         }
       }
     } catch (IOException | UnsupportedOperationException e) {
-      LOG.info(getMarker("LogArchive.link-failed"), "failed to archive the log: {}", e.toString());
+      LOG.info("failed to archive the log: {}", e.toString());
     }
     try {
       trim(Math.max(neededIndex, unreadableIndex.get() + 1), maxBytes);
     } catch (IOException e) {
       segments = List.of();
-      LOG.info(
-          getMarker("LogArchive.trim-failed"), "failed to trim {}: {}", directory, e.toString());
+      LOG.info("failed to trim {}: {}", directory, e.toString());
     }
   }
 
@@ -158,10 +155,7 @@ public final class LogArchive {
         } catch (IOException e) {
           unreadableIndex.accumulateAndGet(segment.lastIndex(), Math::max);
           LOG.info(
-              getMarker("LogArchive.read-failed"),
-              "failed to read {}, so a snapshot is sent instead: {}",
-              segment.file(),
-              e.toString());
+              "failed to read {}, so a snapshot is sent instead: {}", segment.file(), e.toString());
         }
       }
     }

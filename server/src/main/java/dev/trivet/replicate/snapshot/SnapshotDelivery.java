@@ -1,7 +1,5 @@
 package dev.trivet.replicate.snapshot;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import io.grpc.Channel;
 import java.io.IOException;
 import java.util.UUID;
@@ -45,11 +43,7 @@ public final class SnapshotDelivery {
   /** Blocks until the snapshot has arrived or the transfer has failed. */
   public void deliver(SnapshotInfo snapshot) {
     if (!isUnreachable) {
-      LOG.info(
-          getMarker("SnapshotDelivery.sends-the-snapshot-of"),
-          "{}: sends the snapshot of {}",
-          appender,
-          snapshot.getTermIndex());
+      LOG.info("{}: sends the snapshot of {}", appender, snapshot.getTermIndex());
     }
     FollowerInfo follower = appender.getFollower();
     SnapshotSender sender =
@@ -71,33 +65,21 @@ public final class SnapshotDelivery {
       follower.setAttemptedToInstallSnapshot();
       follower.setSnapshotIndex(snapshot.getIndex());
       logRetentionPin.catchUp();
-      LOG.info(
-          getMarker("SnapshotDelivery.the-snapshot-of-has-arrived"),
-          "{}: the snapshot of {} has arrived",
-          appender,
-          snapshot.getTermIndex());
+      LOG.info("{}: the snapshot of {} has arrived", appender, snapshot.getTermIndex());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
-      if (!isUnreachable || sender.isAnswered()) {
-        LOG.warn(
-            getMarker("SnapshotDelivery.the-snapshot-has-not-arrived"),
-            "{}: the snapshot has not arrived: {}",
-            appender,
-            e.getMessage());
+      if (!isUnreachable || sender.hasResponded()) {
+        LOG.warn("{}: the snapshot has not arrived: {}", appender, e.getMessage());
       }
-      isUnreachable = !sender.isAnswered();
-      LOG.debug(
-          getMarker("SnapshotDelivery.the-snapshot-has-not-arrived"),
-          "{}: the snapshot has not arrived",
-          appender,
-          e);
+      isUnreachable = !sender.hasResponded();
+      LOG.debug("{}: the snapshot has not arrived", appender, e);
       logRetentionPin.release();
       snapshotDirectories.lookAgain();
       notBefore = System.nanoTime() + pauseNanos;
       // A failed transfer is expensive, so it backs off for longer. Probing a node that is down is
       // cheap.
-      long longest = sender.isAnswered() ? MAX_PAUSE_NANOS : 2 * PAUSE_NANOS;
+      long longest = sender.hasResponded() ? MAX_PAUSE_NANOS : 2 * PAUSE_NANOS;
       pauseNanos = Math.min(2 * pauseNanos, longest);
     }
   }

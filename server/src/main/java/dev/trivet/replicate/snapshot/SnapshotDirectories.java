@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotDirectories implements StateMachineStorage, AutoCloseable {
   /** A complete checkpoint. */
-  public record Checkpoint(LogPosition position, Path folder) {}
+  public record Checkpoint(LogPosition position, Path directory) {}
 
   private static final Pattern NAME = Pattern.compile("checkpoint\\.(\\d+)_(\\d+)");
 
@@ -69,9 +69,9 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
    *
    * @param info null if there is no checkpoint
    */
-  private record Told(@Nullable SnapshotInfo info) {}
+  private record Listing(@Nullable SnapshotInfo info) {}
 
-  private volatile @Nullable Path folder;
+  private volatile @Nullable Path directory;
 
   /** Null before {@link #init}. */
   private volatile @Nullable ThrottledDeleter throttledDeleter;
@@ -83,9 +83,9 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   private volatile @Nullable Path arrivals;
 
   /** Null if the directory must be read again. */
-  private volatile @Nullable Told told;
+  private volatile @Nullable Listing listing;
 
-  /** Counts the directory changes that invalidated {@link #told}. */
+  /** Counts the directory changes that invalidated {@link #listing}. */
   private int changes;
 
   /** While Ratis swaps the directory, a listing may become stale at any moment. */
@@ -120,7 +120,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     Files.createDirectories(machine);
     Directories.deleteTree(machine.resolve(UNFINISHED));
     Directories.deleteTree(machine.resolve(UNFINISHED + BEGUN));
-    folder = machine;
+    directory = machine;
     log = storage.getStorageDir().getCurrentDir().toPath().toAbsolutePath();
     arrivals = storage.getStorageDir().getTmpDir().toPath().toAbsolutePath();
     dropArrivals();
@@ -185,7 +185,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   /** Throws unless the disk has room for an incoming snapshot, or this node already has it. */
   public void requireRoom(long index, long bytes) throws IOException {
     SnapshotInfo own = getLatestSnapshot();
-    File disk = folder().toFile();
+    File disk = directory().toFile();
     if ((own == null || own.getIndex() < index) && disk.getTotalSpace() > 0) {
       room.require(bytes, disk.getUsableSpace());
     }
@@ -205,12 +205,16 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
    * @param name the file's path, relative to the group's directory
    */
   public void forceArrival(String requestId, String name) throws IOException {
-    Path collected = arrivals;
     Path below = Path.of(name);
-    if (collected != null && below.getNameCount() > 1) {
-      Directories.sync(
-          collected.resolve(ARRIVAL + requestId).resolve(below.subpath(1, below.getNameCount())));
+    if (below.getNameCount() > 1) {
+      Directories.sync(arrival(requestId).resolve(below.subpath(1, below.getNameCount())));
     }
+  }
+
+  /** The directory in which Ratis collects the files of a transfer. */
+  public Path arrival(String requestId) {
+    return Objects.requireNonNull(arrivals, "the arrivals' directory is not known before init")
+        .resolve(ARRIVAL + requestId);
   }
 
   /** Syncs the files of a received snapshot before it is moved into place. */
@@ -222,7 +226,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
 
   /** Syncs the parent directory after Ratis has moved a snapshot into place. */
   public void syncPlace() throws IOException {
-    Directories.sync(folder().resolveSibling("."));
+    Directories.sync(directory().resolveSibling("."));
   }
 
   private List<Path> arrivals() throws IOException {
@@ -251,7 +255,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     if (held != null && store.applied().index() - held.getIndex() <= maxHeldEntries) {
       return new LogPosition(held.getTerm(), held.getIndex());
     }
-    Path parent = folder();
+    Path parent = directory();
     Checkpoint newest = newest();
     LogPosition position = store.applied();
     if (position.index() < 0 || (newest != null && newest.position().index() >= position.index())) {
@@ -309,7 +313,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
    */
   synchronized void lookAgain() {
     changes++;
-    told = null;
+    listing = null;
   }
 
   private synchronized int changes() {
@@ -317,25 +321,25 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
   }
 
   /** Caches a listing, unless the directory changed while it was read. */
-  private synchronized void keep(Told seen, int changesBefore) {
+  private synchronized void keep(Listing seen, int changesBefore) {
     if (changes == changesBefore && !isBeingReplaced) {
-      told = seen;
+      listing = seen;
     }
   }
 
   @Override
   @SuppressWarnings("NullAway") // Ratis's own contract: null means that there is none.
   public @Nullable SnapshotInfo getLatestSnapshot() {
-    Told last = told;
+    Listing last = listing;
     if (last != null) {
       return last.info();
     }
-    if (folder == null) {
+    if (directory == null) {
       return null;
     }
     int before = changes();
     try {
-      Told seen = new Told(look());
+      Listing seen = new Listing(look());
       keep(seen, before);
       return seen.info();
     } catch (NoSuchFileException _) {
@@ -352,7 +356,7 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
       return null;
     }
     List<FileInfo> files =
-        files(newest.folder()).stream()
+        files(newest.directory()).stream()
             .filter(file -> !file.toString().endsWith(DIGEST_SUFFIX))
             .map(file -> new FileInfo(file, null))
             .toList();
@@ -374,13 +378,13 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
     Instant young = Instant.now().minus(MIN_AGE);
     try {
       for (Checkpoint old : all.subList(0, Math.max(0, all.size() - kept))) {
-        boolean isHeld = holds.get() > 0 && !unheld.contains(old.folder());
+        boolean isHeld = holds.get() > 0 && !unheld.contains(old.directory());
         boolean isDue =
             old.position().index() <= givenUpIndex
-                || Files.getLastModifiedTime(old.folder()).toInstant().isBefore(young);
+                || Files.getLastModifiedTime(old.directory()).toInstant().isBefore(young);
         if (!isHeld && isDue) {
-          unheld.remove(old.folder());
-          opened.remove(old.folder());
+          unheld.remove(old.directory());
+          opened.remove(old.directory());
         }
       }
       if (!all.isEmpty()) {
@@ -404,8 +408,9 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
         .toList();
   }
 
-  private Path folder() {
-    Path known = folder;
+  /** The directory that Ratis swaps. */
+  public Path directory() {
+    Path known = directory;
     if (known == null) {
       throw new IllegalStateException("the snapshot directory is not known before init");
     }
@@ -422,13 +427,13 @@ public final class SnapshotDirectories implements StateMachineStorage, AutoClose
 
   /** The directories that wait for their deletion. */
   List<Path> removed() throws IOException {
-    try (Stream<Path> entries = Files.list(folder().resolveSibling(REMOVED))) {
+    try (Stream<Path> entries = Files.list(directory().resolveSibling(REMOVED))) {
       return entries.toList();
     }
   }
 
   List<Checkpoint> all() throws IOException {
-    return in(folder());
+    return in(directory());
   }
 
   /** The name of a checkpoint's directory. */

@@ -47,8 +47,8 @@ final class SnapshotSender {
   private final BooleanSupplier isWanted;
   private final Consumer<InstallSnapshotReplyProto> onReply;
   private final Semaphore window = new Semaphore(WINDOW);
-  private volatile long lastAnswer = System.nanoTime();
-  private volatile boolean isAnswered;
+  private volatile long lastResponse = System.nanoTime();
+  private volatile boolean hasResponded;
   private volatile @Nullable IOException fault;
 
   /**
@@ -69,7 +69,7 @@ final class SnapshotSender {
    */
   void send(Channel channel, Iterable<InstallSnapshotRequestProto> chunks)
       throws IOException, InterruptedException {
-    Answers responses = new Answers();
+    Responses responses = new Responses();
     // Use the root context, so that the stream is not cancelled with the current call.
     Context.ROOT.run(() -> {
       var _ =
@@ -95,8 +95,8 @@ final class SnapshotSender {
   }
 
   /** Whether the follower has responded at all. */
-  boolean isAnswered() {
-    return isAnswered;
+  boolean hasResponded() {
+    return hasResponded;
   }
 
   private void take(int permits, Duration silence) throws IOException, InterruptedException {
@@ -105,8 +105,8 @@ final class SnapshotSender {
       if (!isWanted.getAsBoolean()) {
         throw new IOException("it is not wanted any more");
       }
-      Duration limit = isAnswered ? silence : FIRST_SILENCE;
-      if (System.nanoTime() - lastAnswer > limit.toNanos()) {
+      Duration limit = hasResponded ? silence : FIRST_SILENCE;
+      if (System.nanoTime() - lastResponse > limit.toNanos()) {
         throw new IOException("the follower has not responded for " + limit);
       }
     }
@@ -120,9 +120,9 @@ final class SnapshotSender {
     }
   }
 
-  private void answered(InstallSnapshotReplyProto reply) {
-    lastAnswer = System.nanoTime();
-    isAnswered = true;
+  private void onResponse(InstallSnapshotReplyProto reply) {
+    lastResponse = System.nanoTime();
+    hasResponded = true;
     onReply.accept(reply);
     switch (reply.getResult()) {
       case SUCCESS, IN_PROGRESS, ALREADY_INSTALLED -> window.release();
@@ -136,7 +136,7 @@ final class SnapshotSender {
     }
   }
 
-  private final class Answers implements ClientResponseObserver<AppendFrame, AppendFrame> {
+  private final class Responses implements ClientResponseObserver<AppendFrame, AppendFrame> {
     private @Nullable ClientCallStreamObserver<AppendFrame> requests;
 
     ClientCallStreamObserver<AppendFrame> requests() {
@@ -155,7 +155,7 @@ final class SnapshotSender {
     @Override
     public void onNext(AppendFrame frame) {
       try {
-        answered(InstallSnapshotReplyProto.parseFrom(frame.getContent().asReadOnlyByteBuffer()));
+        onResponse(InstallSnapshotReplyProto.parseFrom(frame.getContent().asReadOnlyByteBuffer()));
       } catch (InvalidProtocolBufferException e) {
         fault = new IOException("the follower's response is malformed", e);
       }

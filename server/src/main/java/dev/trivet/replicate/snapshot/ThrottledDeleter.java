@@ -1,7 +1,5 @@
 package dev.trivet.replicate.snapshot;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.store.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -92,7 +90,7 @@ final class ThrottledDeleter implements AutoCloseable {
       }
     } catch (IOException | UnsupportedOperationException e) {
       // Without the links, the other deletion only takes longer.
-      LOG.debug(getMarker("QuietRemoval.no-second-names-in"), "no second names in {}", links, e);
+      LOG.debug("no second names in {}", links, e);
     }
     begin(links);
   }
@@ -114,11 +112,7 @@ final class ThrottledDeleter implements AutoCloseable {
         TimeUnit.NANOSECONDS.sleep(System.nanoTime() - begun);
       }
     } catch (IOException e) {
-      LOG.warn(
-          getMarker("QuietRemoval.is-not-needed-any-more-and-could-not-be-deleted"),
-          "{} is not needed any more and could not be deleted",
-          doomed,
-          e);
+      LOG.warn("{} is not needed any more and could not be deleted", doomed, e);
     } catch (InterruptedException _) {
       // The next process resumes the deletion.
       Thread.currentThread().interrupt();

@@ -79,16 +79,19 @@ final class AppendResponses implements StreamObserver<AppendFrame> {
                 .thenRunAsync(() -> append(request), blocking)
                 .whenComplete((_, rejected) -> {
                   if (rejected != null) {
-                    answer(null, rejected);
+                    respond(null, rejected);
                   }
                 });
       }
     } catch (IOException | RuntimeException e) {
-      answer(null, e);
+      respond(null, e);
     }
   }
 
-  /** Another term costs an fsync, and a new configuration makes Ratis join threads. */
+  /**
+   * Another term costs an fsync. A truncation waits for the disk, and nearly always comes with the
+   * configuration that begins a term.
+   */
   private boolean mayBlock(AppendEntriesRequestProto request) throws IOException {
     for (LogEntryProto entry : request.getEntriesList()) {
       if (entry.hasConfigurationEntry()) {
@@ -100,14 +103,14 @@ final class AppendResponses implements StreamObserver<AppendFrame> {
 
   private void append(AppendEntriesRequestProto request) {
     try {
-      var _ = follower.append(request).whenComplete(this::answer);
+      var _ = follower.append(request).whenComplete(this::respond);
     } catch (IOException | RuntimeException e) {
-      answer(null, e);
+      respond(null, e);
     }
   }
 
   /** Thread-safe, because responses to several requests may complete concurrently. */
-  private void answer(@Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
+  private void respond(@Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
     if (reply == null) {
       streamResponses.fail(
           PeerErrors.toStatus(

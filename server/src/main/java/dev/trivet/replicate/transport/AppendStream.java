@@ -33,23 +33,23 @@ final class AppendStream {
     void read(AppendEntriesReplyProto reply, boolean isAwaited);
   }
 
-  private static final int MAX_UNANSWERED = 64;
+  private static final int MAX_PENDING = 64;
 
   /** Half of the window, so that heartbeats cannot keep entries out of it. */
-  private static final int MAX_UNANSWERED_HEARTBEATS = MAX_UNANSWERED / 2;
+  private static final int MAX_PENDING_HEARTBEATS = MAX_PENDING / 2;
 
   /** Far below Ratis's write queue of 64 MB, which blocks a follower's network thread when full. */
-  private static final long MAX_UNANSWERED_BYTES = 16 << 20;
+  private static final long MAX_PENDING_BYTES = 16 << 20;
 
   private final Reader reader;
   private final Runnable onChange;
-  private final AtomicInteger unanswered = new AtomicInteger();
-  private final AtomicInteger unansweredHeartbeats = new AtomicInteger();
+  private final AtomicInteger pending = new AtomicInteger();
+  private final AtomicInteger pendingHeartbeats = new AtomicInteger();
 
   /** The size of each request with entries in flight, by call id. {@link #hasRoom} bounds it. */
   private final Map<Long, Integer> sizes = new ConcurrentHashMap<>();
 
-  private final AtomicLong unansweredBytes = new AtomicLong();
+  private final AtomicLong pendingBytes = new AtomicLong();
 
   /** Held to send and to cancel, because a gRPC call is not thread-safe. */
   private final Object callLock = new Object();
@@ -75,7 +75,7 @@ final class AppendStream {
       var _ =
           PeersGrpc.newStub(channel)
               .withExecutor(MoreExecutors.directExecutor())
-              .append(stream.new Answers());
+              .append(stream.new Responses());
     });
     return stream;
   }
@@ -92,13 +92,13 @@ final class AppendStream {
   }
 
   /** The number of requests in flight, including heartbeats. */
-  int unanswered() {
-    return unanswered.get();
+  int pending() {
+    return pending.get();
   }
 
   /** Whether the window allows another request with entries. */
   boolean hasRoom() {
-    return unanswered.get() < MAX_UNANSWERED && unansweredBytes.get() < MAX_UNANSWERED_BYTES;
+    return pending.get() < MAX_PENDING && pendingBytes.get() < MAX_PENDING_BYTES;
   }
 
   /**
@@ -106,7 +106,7 @@ final class AppendStream {
    * because a follower that waits for its disk must still hear from its leader.
    */
   boolean hasRoomForHeartbeat() {
-    return unansweredHeartbeats.get() < MAX_UNANSWERED_HEARTBEATS;
+    return pendingHeartbeats.get() < MAX_PENDING_HEARTBEATS;
   }
 
   void send(AppendEntriesRequestProto request) {
@@ -114,11 +114,11 @@ final class AppendStream {
     if (open == null || fault != null) {
       return;
     }
-    unanswered.incrementAndGet();
+    pending.incrementAndGet();
     if (request.getEntriesCount() == 0) {
-      unansweredHeartbeats.incrementAndGet();
+      pendingHeartbeats.incrementAndGet();
     } else {
-      unansweredBytes.addAndGet(request.getSerializedSize());
+      pendingBytes.addAndGet(request.getSerializedSize());
       sizes.put(request.getServerRequest().getCallId(), request.getSerializedSize());
     }
     AppendFrame frame =
@@ -153,7 +153,7 @@ final class AppendStream {
     onChange.run();
   }
 
-  private final class Answers implements ClientResponseObserver<AppendFrame, AppendFrame> {
+  private final class Responses implements ClientResponseObserver<AppendFrame, AppendFrame> {
     @Override
     public void beforeStart(ClientCallStreamObserver<AppendFrame> stream) {
       stream.setOnReadyHandler(onChange);
@@ -170,12 +170,12 @@ final class AppendStream {
         end(e);
         return;
       }
-      unanswered.decrementAndGet();
+      pending.decrementAndGet();
       Integer size = sizes.remove(reply.getServerReply().getCallId());
       if (size == null) {
-        unansweredHeartbeats.decrementAndGet();
+        pendingHeartbeats.decrementAndGet();
       } else {
-        unansweredBytes.addAndGet(-size);
+        pendingBytes.addAndGet(-size);
       }
       reader.read(reply, frame.getIsAwaited());
     }

@@ -36,7 +36,7 @@ public final class Appenders implements AutoCloseable {
   private final ExecutorService blockingCalls =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("raft-follower-", 0).daemon().factory());
-  private volatile @Nullable RaftServer guarded;
+  private volatile @Nullable RaftRpcGuard guarded;
 
   /**
    * @param listeners report whether this node has waiters, which the leader needs to know
@@ -52,7 +52,7 @@ public final class Appenders implements AutoCloseable {
   }
 
   /** Sets the server for incoming requests. Called once, before any arrives. */
-  void receiveBy(RaftServer server) {
+  void receiveBy(RaftRpcGuard server) {
     guarded = server;
   }
 
@@ -74,8 +74,8 @@ public final class Appenders implements AutoCloseable {
   }
 
   /** Sends the commit index now to the followers that lack it, because a read is waiting for it. */
-  public void tellCommit() {
-    running.forEach(StreamingAppender::tellCommit);
+  public void sendCommitIndex() {
+    running.forEach(StreamingAppender::sendCommitIndex);
   }
 
   /** Followers that have written the log up to this index, learners too. */
@@ -95,20 +95,16 @@ public final class Appenders implements AutoCloseable {
   }
 
   private final class LocalFollower implements AppendResponses.Follower {
-    private RaftServer.@Nullable Division division;
 
     @Override
     public CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request)
         throws IOException {
-      return guarded().appendEntriesAsync(request);
+      return guarded().append(request);
     }
 
     @Override
     public long term() throws IOException {
-      if (division == null) {
-        division = guarded().getDivision(guarded().getGroupIds().iterator().next());
-      }
-      return division.getInfo().getCurrentTerm();
+      return guarded().term();
     }
   }
 
@@ -127,8 +123,8 @@ public final class Appenders implements AutoCloseable {
         request -> guarded().installSnapshot(request), responses, blockingCalls);
   }
 
-  private RaftServer guarded() throws IOException {
-    RaftServer server = guarded;
+  private RaftRpcGuard guarded() throws IOException {
+    RaftRpcGuard server = guarded;
     if (server == null) {
       throw new IOException("Raft does not run yet");
     }

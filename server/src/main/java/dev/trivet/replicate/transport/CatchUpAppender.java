@@ -1,7 +1,5 @@
 package dev.trivet.replicate.transport;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Comparator;
@@ -60,6 +58,20 @@ abstract class CatchUpAppender extends LogAppenderBase {
     return Comparator.naturalOrder();
   }
 
+  /**
+   * Also if the entry before the follower's next one is purged. Ratis would then send entries
+   * without it if it believes that the follower's snapshot ends there, and the follower rejects
+   * them for ever if that is wrong.
+   */
+  @Override
+  public final boolean shouldInstallSnapshot(boolean hasSnapshot) {
+    long next = getFollower().getNextIndex();
+    return super.shouldInstallSnapshot(hasSnapshot)
+        || (next > RaftLog.LEAST_VALID_LOG_INDEX
+            && next == getRaftLog().getStartIndex()
+            && getPrevious(next) == null);
+  }
+
   /** See {@link AppendRequests#next}. */
   final @Nullable AppendEntriesRequestProto nextRequest(boolean isHeartbeat)
       throws RaftLogIOException {
@@ -111,14 +123,10 @@ abstract class CatchUpAppender extends LogAppenderBase {
     } catch (InterruptedIOException e) {
       throw e;
     } catch (RaftLogIOException | RuntimeException e) {
-      LOG.warn(
-          getMarker("MessageAppender.entries-could-not-be-read-or-sent"),
-          "{}: entries could not be read or sent",
-          this,
-          e);
+      LOG.warn("{}: entries could not be read or sent", this, e);
       return false;
     } catch (IOException e) {
-      LOG.debug(getMarker("MessageAppender.no-answer"), "{}: no answer", this, e);
+      LOG.debug("{}: no response", this, e);
       return false;
     }
     if (reply.getResult() == AppendResult.INCONSISTENCY) {
@@ -128,7 +136,7 @@ abstract class CatchUpAppender extends LogAppenderBase {
               : request.getEntries(0).getIndex();
       getFollower().setNextIndex(getNextIndexForInconsistency(first, reply.getNextIndex()));
     }
-    var _ = leadsOnAfter(reply);
+    var _ = handleResponse(reply);
     return reply.getResult() == AppendResult.SUCCESS;
   }
 
@@ -142,7 +150,7 @@ abstract class CatchUpAppender extends LogAppenderBase {
   }
 
   /** Processes a response. Returns false if it reveals a newer leader. */
-  final boolean leadsOnAfter(AppendEntriesReplyProto reply) {
+  final boolean handleResponse(AppendEntriesReplyProto reply) {
     FollowerInfo follower = getFollower();
     follower.updateLastRpcResponseTime();
     if (reply.getResult() == AppendResult.NOT_LEADER && onFollowerTerm(reply.getTerm())) {
@@ -150,8 +158,9 @@ abstract class CatchUpAppender extends LogAppenderBase {
     }
     if (reply.getResult() == AppendResult.SUCCESS) {
       getLeaderState().onFollowerCommitIndex(follower, reply.getFollowerCommit());
+      // In this order, so that no thread sees the match index pass the next one.
+      follower.updateNextIndex(reply.getMatchIndex() + 1);
       if (follower.updateMatchIndex(reply.getMatchIndex())) {
-        follower.updateNextIndex(reply.getMatchIndex() + 1);
         getLeaderState().onFollowerSuccessAppendEntries(follower);
       }
     }

@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  *
  * <p>The index is also sent separately if writes are rare, or if a follower needs it for a read.
  *
- * <p>Confined to the thread that is sending, except for {@link #ask} and {@link #answered}.
+ * <p>Confined to the thread that is sending, except for {@link #ask} and {@link #onResponse}.
  */
 final class CommitIndexNotifier {
   /** A commit index that was not piggybacked within this time is sent separately. */
@@ -44,7 +44,7 @@ final class CommitIndexNotifier {
   private long lastEntry;
 
   private long entryBefore;
-  private long told = NONE;
+  private long sent = NONE;
   private long toldAt;
   private volatile long readAt;
   private volatile boolean isAwaited;
@@ -71,7 +71,7 @@ final class CommitIndexNotifier {
    *
    * @param isAwaitedThere whether a caller on the follower is waiting for the next commit
    */
-  void answered(boolean isAwaitedThere) {
+  void onResponse(boolean isAwaitedThere) {
     isAwaited = isAwaitedThere;
   }
 
@@ -85,16 +85,16 @@ final class CommitIndexNotifier {
     if (entryBytes > 0) {
       entryBefore = lastEntry;
       lastEntry = now;
-      if (told != NONE
+      if (sent != NONE
           && entryBytes < LARGE_BYTES
           && !isAwaited
           && now - toldAt < GATHER_NANOS
           && now - readAt > READING_NANOS) {
-        return Math.min(told, commit);
+        return Math.min(sent, commit);
       }
     }
-    if (commit > told) {
-      told = commit;
+    if (commit > sent) {
+      sent = commit;
       toldAt = now;
     }
     return commit;
@@ -106,7 +106,7 @@ final class CommitIndexNotifier {
    */
   boolean isLate(long commit) {
     long late = lateNanos();
-    return told < commit && (lastEntry - entryBefore > late || sinceEntry() > late);
+    return sent < commit && (lastEntry - entryBefore > late || sinceEntry() > late);
   }
 
   /** How long after an entry to check whether its commit {@link #isLate is late}. */
@@ -121,6 +121,6 @@ final class CommitIndexNotifier {
 
   /** Forgets the last commit index sent, because it may not have arrived. */
   void forget() {
-    told = NONE;
+    sent = NONE;
   }
 }

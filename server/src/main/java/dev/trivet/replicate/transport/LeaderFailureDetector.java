@@ -1,7 +1,5 @@
 package dev.trivet.replicate.transport;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -110,11 +108,7 @@ public final class LeaderFailureDetector {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
-      LOG.info(
-          getMarker("LeaderLoss.the-loss-of-is-left-to-the-time-out"),
-          "the loss of {} is left to the time-out",
-          loss.leader,
-          e);
+      LOG.info("the loss of {} is left to the time-out", loss.leader, e);
     } finally {
       isLooking.set(false);
     }
@@ -173,10 +167,7 @@ public final class LeaderFailureDetector {
     if (last == null || division.getRaftConf().getPeer(division.getId()) == null) {
       return;
     }
-    LOG.info(
-        getMarker("LeaderLoss.is-gone-standing-for-election-in-its-place"),
-        "{} is gone: standing for election in its place",
-        loss.leader);
+    LOG.info("{} is gone: standing for election in its place", loss.leader);
     var _ =
         loss.seat.server.startLeaderElection(
             StartLeaderElectionRequestProto.newBuilder()

@@ -5,7 +5,7 @@ import dev.trivet.peer.Member;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.replicate.ReplicaConfig;
-import dev.trivet.replicate.log.DurableVotes;
+import dev.trivet.replicate.log.RaftInvariants;
 import dev.trivet.replicate.ratis.RaftPeers;
 import dev.trivet.replicate.ratis.TrivetRpcType;
 import io.grpc.CallOptions;
@@ -62,16 +62,16 @@ public final class RaftPort implements RaftServerRpc {
 
   private final ReplicaConfig config;
   private final RaftService raftService;
-  private final DurableVotes votes;
+  private final RaftInvariants invariants;
   private final PeerChannels channels;
   private final Map<RaftPeerId, Member> others = new ConcurrentHashMap<>();
   private @Nullable PeerServer port;
 
   /** Opens nothing yet. */
-  public RaftPort(ReplicaConfig config, RaftService raftService, DurableVotes votes) {
+  public RaftPort(ReplicaConfig config, RaftService raftService, RaftInvariants invariants) {
     this.config = config;
     this.raftService = raftService;
-    this.votes = votes;
+    this.invariants = invariants;
     this.channels = new PeerChannels(config.trust(), config.clusterId(), config.self(), List.of());
   }
 
@@ -130,7 +130,7 @@ public final class RaftPort implements RaftServerRpc {
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    votes.sync();
+    invariants.beforeVoteRequest(request);
     return ask(request.getServerRequest(), RaftWire.REQUEST_VOTE, request);
   }
 

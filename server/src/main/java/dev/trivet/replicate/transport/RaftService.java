@@ -1,7 +1,5 @@
 package dev.trivet.replicate.transport;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.peer.PeerErrors;
 import dev.trivet.replicate.propose.RaftFailures;
@@ -14,7 +12,6 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,16 +20,16 @@ import org.slf4j.LoggerFactory;
 public final class RaftService implements BindableService {
   private static final Logger LOG = LoggerFactory.getLogger(RaftService.class);
 
-  private final RaftServer guarded;
+  private final RaftRpcGuard guarded;
   private final LeaderFailureDetector leaderFailureDetector;
 
-  public RaftService(RaftServer guarded, LeaderFailureDetector leaderFailureDetector) {
+  public RaftService(RaftRpcGuard guarded, LeaderFailureDetector leaderFailureDetector) {
     this.guarded = guarded;
     this.leaderFailureDetector = leaderFailureDetector;
   }
 
-  private interface Answering<Q, A> {
-    A answer(Q request) throws IOException;
+  private interface Handler<Q, A> {
+    A respond(Q request) throws IOException;
   }
 
   @Override
@@ -41,31 +38,30 @@ public final class RaftService implements BindableService {
         .addMethod(
             RaftWire.REQUEST_VOTE,
             ServerCalls.asyncUnaryCall(
-                (request, observer) -> answer(guarded::requestVote, request, observer)))
+                (request, observer) -> respond(guarded::requestVote, request, observer)))
         .addMethod(
             RaftWire.START_ELECTION,
             ServerCalls.asyncUnaryCall(
-                (request, observer) -> answer(guarded::startLeaderElection, request, observer)))
+                (request, observer) -> respond(guarded::startLeaderElection, request, observer)))
         .addMethod(RaftWire.APPEND, ServerCalls.asyncBidiStreamingCall(Entries::new))
         .build();
   }
 
-  private static <Q, A> void answer(Answering<Q, A> raft, Q request, StreamObserver<A> observer) {
-    A answer;
+  private static <Q, A> void respond(Handler<Q, A> raft, Q request, StreamObserver<A> observer) {
+    A response;
     try {
-      answer = raft.answer(request);
+      response = raft.respond(request);
     } catch (IOException | RuntimeException e) {
       // The candidate only sees a failed call, so log the cause here for the operator.
-      LOG.warn(
-          getMarker("RaftReplies.takes-no-part-in-an-election"), "takes no part in an election", e);
-      observer.onError(refusal(e));
+      LOG.warn("takes no part in an election", e);
+      observer.onError(rejection(e));
       return;
     }
-    observer.onNext(answer);
+    observer.onNext(response);
     observer.onCompleted();
   }
 
-  private static Throwable refusal(Throwable failure) {
+  private static Throwable rejection(Throwable failure) {
     return PeerErrors.toStatus(
         ErrorCode.NO_LEADER.exception(
             "Raft did not take it: " + RaftFailures.cause(failure).getMessage()));
@@ -86,20 +82,20 @@ public final class RaftService implements BindableService {
     @Override
     public void onNext(AppendEntriesRequestProto request) {
       line.heard(request);
-      CompletableFuture<AppendEntriesReplyProto> answer;
+      CompletableFuture<AppendEntriesReplyProto> response;
       try {
-        answer = guarded.appendEntriesAsync(request);
+        response = guarded.append(request);
       } catch (IOException | RuntimeException e) {
-        answer = CompletableFuture.failedFuture(e);
+        response = CompletableFuture.failedFuture(e);
       }
-      last = CompletableFuture.allOf(last, answer.whenComplete(this::answer));
+      last = CompletableFuture.allOf(last, response.whenComplete(this::respond));
     }
 
-    private void answer(@Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
+    private void respond(@Nullable AppendEntriesReplyProto reply, @Nullable Throwable failure) {
       if (reply != null) {
         streamResponses.send(reply);
       } else if (failure != null) {
-        streamResponses.fail(refusal(failure));
+        streamResponses.fail(rejection(failure));
       }
     }
 

@@ -2,6 +2,7 @@ package dev.trivet.replicate.transport;
 
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.apply.ReplicatedState;
+import dev.trivet.replicate.log.RaftInvariants;
 import dev.trivet.replicate.ratis.TrivetRpcType;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -39,12 +40,10 @@ public final class RaftTransport implements ServerFactory {
 
   @Override
   public RaftServerRpc newRaftServerRpc(RaftServer server) {
-    RaftServer guarded =
-        RaftRpcGuard.guard(
-            server, replicated.votes(), replicated.entries(), replicated.snapshots());
-    appenders.receiveBy(guarded);
-    return new RaftPort(
-        config, new RaftService(guarded, leaderFailureDetector), replicated.votes());
+    RaftInvariants invariants = replicated.data().invariants();
+    RaftRpcGuard guard = new RaftRpcGuard(server, invariants, replicated.snapshots());
+    appenders.receiveBy(guard);
+    return new RaftPort(config, new RaftService(guard, leaderFailureDetector), invariants);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package dev.trivet.replicate.transport;
 
-import static org.slf4j.MarkerFactory.getMarker;
+import static com.google.common.base.Preconditions.checkState;
 
 import dev.trivet.replicate.ratis.LearnerCatchUpFix;
 import dev.trivet.replicate.snapshot.LogRetentionPin;
@@ -38,9 +38,9 @@ import org.slf4j.LoggerFactory;
  * thread. Ratis builds the requests and interprets the responses in either mode, so safety is
  * unchanged: after a switch, entries are resent from the match index.
  *
- * <p>Invariants: {@code match < next}. One thread at a time sends on the stream (see {@link
- * #send}). While there is no stream, only this appender's thread sends, and only that thread opens
- * one.
+ * <p>Invariants: {@code match < next} when a stream is taken into use. One thread at a time sends
+ * on it (see {@link #send}), and only that thread ends {@link AppenderMode#STREAMING}. In the other
+ * modes, only this appender's thread sends or changes the mode.
  */
 final class StreamingAppender extends CatchUpAppender {
   private static final Logger LOG = LoggerFactory.getLogger(StreamingAppender.class);
@@ -48,7 +48,7 @@ final class StreamingAppender extends CatchUpAppender {
   /** For this long after the last entry, the thread polls for a late commit index. */
   private static final long BUSY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private static final Set<AppendResult> IS_ANOTHER_LOG =
+  private static final Set<AppendResult> LOG_DIFFERS =
       EnumSet.of(AppendResult.INCONSISTENCY, AppendResult.UNRECOGNIZED);
 
   /** The stream is abandoned if the follower does not respond to requests for this long. */
@@ -76,11 +76,15 @@ final class StreamingAppender extends CatchUpAppender {
   /** The number of pending send requests. The thread that raises it from 0 does the sending. */
   private final AtomicInteger turns = new AtomicInteger();
 
-  /** The stream that carries the entries; null in catch-up mode. */
-  private volatile @Nullable AppendStream stream;
+  /** The mode, with its stream if it has one. */
+  private record State(AppenderMode mode, @Nullable AppendStream stream) {
+    @Nullable AppendStream streamIn(AppenderMode wanted) {
+      return mode == wanted ? stream : null;
+    }
+  }
 
-  /** The stream to use once it is ready. Confined to the appender's thread. */
-  private @Nullable AppendStream candidate;
+  /** A stream can be given up at any time. All other changes go through {@link #enter}. */
+  private volatile State state = new State(AppenderMode.CATCH_UP, null);
 
   /** When the last stream was opened. */
   private volatile long openedNanos;
@@ -125,8 +129,8 @@ final class StreamingAppender extends CatchUpAppender {
     } finally {
       appenders.ended(this);
       logRetentionPin.release();
-      AppendStream last = stream == null ? candidate : stream;
-      stream = null;
+      AppendStream last = state.stream;
+      state = new State(AppenderMode.CATCH_UP, null);
       if (last != null) {
         last.cancel("the appender has ended");
       }
@@ -158,7 +162,7 @@ final class StreamingAppender extends CatchUpAppender {
       return 0;
     }
     if (snapshot != null && !snapshots.isPausing()) {
-      snapshots.deliver(snapshot);
+      deliver(snapshot);
       return 0;
     }
     // A follower that waits for a snapshot needs purged entries, so it can only get heartbeats.
@@ -168,6 +172,32 @@ final class StreamingAppender extends CatchUpAppender {
       exchange(hasEntries);
     }
     return idleMillis;
+  }
+
+  private void deliver(SnapshotInfo snapshot) {
+    AppendStream opening = state.streamIn(AppenderMode.OPENING);
+    if (opening != null) {
+      enter(AppenderMode.CATCH_UP, null);
+      opening.cancel("the follower needs a snapshot");
+    }
+    enter(AppenderMode.SNAPSHOT, null);
+    snapshots.deliver(snapshot);
+    enter(AppenderMode.CATCH_UP, null);
+  }
+
+  private void enter(AppenderMode next, @Nullable AppendStream stream) {
+    checkState(state.mode.canBecome(next), "%s cannot go from %s to %s", this, state.mode, next);
+    if (next == AppenderMode.STREAMING) {
+      long match = getFollower().getMatchIndex();
+      checkState(
+          match < getFollower().getNextIndex(), "%s is not in step: %s", this, getFollower());
+    }
+    state = new State(next, stream);
+  }
+
+  /** The stream that carries the entries; null in the other modes. */
+  private @Nullable AppendStream stream() {
+    return state.streamIn(AppenderMode.STREAMING);
   }
 
   /** The time until a request without entries is due. */
@@ -180,7 +210,7 @@ final class StreamingAppender extends CatchUpAppender {
   }
 
   private boolean takesUpStream() {
-    if (stream != null) {
+    if (state.mode == AppenderMode.STREAMING) {
       return true;
     }
     FollowerInfo follower = getFollower();
@@ -190,29 +220,31 @@ final class StreamingAppender extends CatchUpAppender {
         || getLeaderState().isFollowerBootstrapping(follower)) {
       return false;
     }
-    AppendStream next = candidate;
+    AppendStream next = state.streamIn(AppenderMode.OPENING);
     if (next == null) {
       openedNanos = System.nanoTime();
-      candidate = AppendStream.open(channel.get(), this::onReply, this::notifyLogAppender);
+      enter(
+          AppenderMode.OPENING,
+          AppendStream.open(channel.get(), this::onReply, this::notifyLogAppender));
       return false;
     }
     if (next.fault() != null) {
-      LOG.debug(getMarker("PromptAppender.no-stream"), "{}: no stream", this, next.fault());
+      LOG.debug("{}: no stream", this, next.fault());
       notBefore = System.nanoTime() + PAUSE_NANOS;
-      candidate = null;
+      enter(AppenderMode.CATCH_UP, null);
       return false;
     }
     if (!next.isReady() || !isInStep()) {
       return false;
     }
-    candidate = null;
-    stream = next;
+    enter(AppenderMode.STREAMING, next);
     return true;
   }
 
   /** How long to wait for a stream that can be used as soon as it is open. */
   private long openingMillis() {
-    return candidate != null && candidate.fault() == null && !candidate.isReady() && isInStep()
+    AppendStream opening = state.streamIn(AppenderMode.OPENING);
+    return opening != null && opening.fault() == null && !opening.isReady() && isInStep()
         ? OPENING_MILLIS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openedNanos)
         : 0;
   }
@@ -235,7 +267,7 @@ final class StreamingAppender extends CatchUpAppender {
    */
   @Override
   public void notifyLogAppender() {
-    if (stream == null) {
+    if (stream() == null) {
       wake();
     } else {
       send();
@@ -246,7 +278,7 @@ final class StreamingAppender extends CatchUpAppender {
     LockSupport.unpark(thread);
   }
 
-  void tellCommit() {
+  void sendCommitIndex() {
     commitIndexNotifier.ask();
     if (getFollower().getCommitIndex() < getRaftLog().getLastCommittedIndex()) {
       triggerHeartbeat();
@@ -269,7 +301,7 @@ final class StreamingAppender extends CatchUpAppender {
   }
 
   private void sendDue() {
-    AppendStream to = stream;
+    AppendStream to = stream();
     if (to == null) {
       return;
     }
@@ -288,15 +320,11 @@ final class StreamingAppender extends CatchUpAppender {
           return;
         }
       }
-      if (isNewsDue()) {
+      if (isCommitIndexDue()) {
         var _ = sendOne(to, true);
       }
     } catch (RaftLogIOException | RuntimeException e) {
-      LOG.warn(
-          getMarker("PromptAppender.entries-could-not-be-read-or-sent"),
-          "{}: entries could not be read or sent",
-          this,
-          e);
+      LOG.warn("{}: entries could not be read or sent", this, e);
       giveUp(to);
     }
   }
@@ -306,7 +334,7 @@ final class StreamingAppender extends CatchUpAppender {
    * a while, so the timeout starts no earlier than the stream.
    */
   private boolean isSilent(AppendStream to) {
-    return to.unanswered() > 0
+    return to.pending() > 0
         && System.nanoTime() - openedNanos > TimeUnit.MILLISECONDS.toNanos(SILENCE_MILLIS)
         && getFollower().getLastRpcResponseTime().elapsedTimeMs() > SILENCE_MILLIS;
   }
@@ -321,7 +349,7 @@ final class StreamingAppender extends CatchUpAppender {
     return shouldInstallSnapshot() != null;
   }
 
-  private boolean isNewsDue() {
+  private boolean isCommitIndexDue() {
     long commit = syncedPartOf(getRaftLog().getLastCommittedIndex());
     return getFollower().getCommitIndex() < commit && commitIndexNotifier.isLate(commit);
   }
@@ -375,25 +403,24 @@ final class StreamingAppender extends CatchUpAppender {
    */
   private void giveUp(AppendStream from) {
     LOG.info(
-        getMarker("PromptAppender.message-by-message-the-stream-s-fault"),
-        "{}: message by message, the stream's fault: {}",
+        "{}: the append stream failed; sending one request at a time: {}",
         this,
         String.valueOf(from.fault()));
     commitIndexNotifier.forget();
     notBefore = System.nanoTime() + PAUSE_NANOS;
     getFollower().setNextIndex(wanted());
-    stream = null;
+    state = new State(AppenderMode.CATCH_UP, null);
     from.cancel("given up");
     wake();
   }
 
   private void onReply(AppendEntriesReplyProto reply, boolean isAwaited) {
-    commitIndexNotifier.answered(isAwaited);
-    AppendStream from = stream;
-    if (from != null && IS_ANOTHER_LOG.contains(reply.getResult())) {
+    commitIndexNotifier.onResponse(isAwaited);
+    AppendStream from = stream();
+    if (from != null && LOG_DIFFERS.contains(reply.getResult())) {
       from.cancel("the follower's log differs: " + reply.getResult());
     }
-    if (leadsOnAfter(reply)) {
+    if (handleResponse(reply)) {
       send();
     }
   }

@@ -42,10 +42,9 @@ final class HardStateFileTest {
   @BeforeEach
   void voteForAnother() throws IOException {
     storage = Storages.open(folder.resolve("raft/group"));
-    votes = new DurableVotes(_ -> {}, this::force, _ -> {});
-    votes.open(storage);
+    votes = DurableVotes.open(storage, _ -> {}, this::force);
     vote(TERM, OTHER);
-    votes.sync();
+    sync();
     file = storage.getStorageDir().getCurrentDir().toPath().resolve(RaftFiles.VOTE);
   }
 
@@ -151,7 +150,7 @@ final class HardStateFileTest {
   void aSlotThatACrashLeftHalfWrittenTakesNothingBack() throws IOException {
     isDiskGone = true;
     vote(TERM + 1, SELF);
-    assertThatThrownBy(votes::sync).isInstanceOf(IOException.class);
+    assertThatThrownBy(this::sync).isInstanceOf(IOException.class);
     flip(SLOT_BYTES + 20);
     Files.write(file, new byte[0]);
 
@@ -165,11 +164,11 @@ final class HardStateFileTest {
     vote(TERM + 1, OTHER);
     isDiskGone = true;
 
-    assertThatThrownBy(votes::sync).isInstanceOf(IOException.class);
-    assertThatThrownBy(votes::sync).isInstanceOf(IOException.class);
+    assertThatThrownBy(this::sync).isInstanceOf(IOException.class);
+    assertThatThrownBy(this::sync).isInstanceOf(IOException.class);
 
     isDiskGone = false;
-    assertThatCode(votes::sync).doesNotThrowAnyException();
+    assertThatCode(this::sync).doesNotThrowAnyException();
     flip(SLOT_BYTES + 20);
     Files.write(file, new byte[0]);
     HardStateFile.check(folder);
@@ -256,6 +255,10 @@ final class HardStateFileTest {
     Properties read = new Properties();
     read.load(new ByteArrayInputStream(content));
     return read;
+  }
+
+  private void sync() throws IOException {
+    votes.write(storage.getMetadataFile().getMetadata());
   }
 
   private void vote(long term, RaftPeerId candidate) throws IOException {

@@ -77,17 +77,6 @@ final class OpenSegmentTest {
   }
 
   @Test
-  void aSegmentThatIsNotKnownIsTakenForANewOne() throws IOException {
-    List<Path> synced = new ArrayList<>();
-    LogDirectory log = new LogDirectory(folder, synced::add);
-
-    log.beforeSegmentSync(null);
-    log.beforeSegmentSync(null);
-
-    assertThat(synced).hasSize(2);
-  }
-
-  @Test
   void noEntryCountsAsWrittenInADirectoryThatWasRemoved() throws IOException {
     Path current = Files.createDirectory(folder.resolve("current"));
     LogDirectory log = new LogDirectory(current, Directories::sync);

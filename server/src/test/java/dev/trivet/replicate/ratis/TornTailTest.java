@@ -144,16 +144,31 @@ final class TornTailTest {
     mustRefuse(damaged);
   }
 
-  @Test
-  void aClosedSegmentWhoseTruncationWasInterruptedIsAccepted() throws IOException {
-    segment = Files.move(segment, segment.resolveSibling("log_0-" + synced));
-    byte[] shortened = Arrays.copyOf(whole, bounds.get(bounds.size() - 2));
-    SyncMark.set(segment.resolveSibling("."), synced - 1);
-    Files.write(segment, shortened);
+  /** 0.7.0 continued the log without the rename. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeKeepsStartingAfterAnInterruptedTruncation(boolean isContinued) throws Exception {
+    try (Cluster cluster = Cluster.of(1, folder.resolve("again"), Cluster.PACE)) {
+      Node node = cluster.leader();
+      long last = Cluster.get(node.replica.propose(command(1, "x"))).index();
+      cluster.stop(node);
+      Path open = openSegment(cluster.folderOf(node.self));
+      Path closed = open.resolveSibling("log_0-" + last);
+      if (isContinued) {
+        var _ = cluster.start(node.self);
+        cluster.stop(cluster.leader());
+      }
+      Files.move(isContinued ? closed : open, open.resolveSibling("log_0-" + (last + 1)));
 
-    TornTail.cut(data, NOTHING_APPLIED);
+      for (int start = 2; start <= 3; start++) {
+        var _ = cluster.start(node.self);
+        Node started = cluster.leader();
+        var _ = Cluster.get(started.replica.propose(command(start, "x")));
+        cluster.stop(started);
+      }
 
-    assertThat(segment).hasBinaryContent(shortened);
+      assertThat(closed).exists();
+    }
   }
 
   @Test

@@ -1,500 +1,178 @@
 package dev.trivet.replicate.server;
 
+import static dev.trivet.replicate.server.PlayedPeers.NOTHING;
+import static dev.trivet.replicate.server.PlayedPeers.NO_ELECTION;
+import static dev.trivet.replicate.server.PlayedPeers.at;
+import static dev.trivet.replicate.server.PlayedPeers.entry;
+import static dev.trivet.replicate.server.PlayedPeers.voters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.trivet.Inbox;
 import dev.trivet.peer.Member;
-import dev.trivet.peer.PeerTrust;
-import dev.trivet.replicate.RaftCallGuard;
-import dev.trivet.replicate.ReplicaConfig;
-import dev.trivet.replicate.log.DurableEntries;
+import dev.trivet.proto.peer.AppendFrame;
+import dev.trivet.proto.peer.PeersGrpc;
 import dev.trivet.replicate.log.DurableVotes;
-import dev.trivet.replicate.ratis.RaftPeers;
-import dev.trivet.replicate.snapshot.SnapshotDirectories;
-import dev.trivet.replicate.transport.LeaderFailureDetector;
-import dev.trivet.replicate.transport.RaftPort;
-import dev.trivet.replicate.transport.RaftRpcGuard;
-import dev.trivet.replicate.transport.RaftService;
+import dev.trivet.replicate.ratis.RaftFiles;
+import dev.trivet.replicate.ratis.RatisReflection;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
-import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
-import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.ExecutionException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.DivisionInfo;
-import org.apache.ratis.server.RaftConfiguration;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.server.storage.RaftStorageMetadata;
-import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.ProtoUtils;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks, by the order of events, that state is on disk before it is sent to a peer. */
-@Tag("system")
+/** A node sends nothing before it is on disk. The test plays the leaders and the candidates. */
+@SuppressWarnings("NullAway.Init") // Set before each test.
 final class DurabilityTest {
-  private static final RaftPeerId SELF = RaftPeerId.valueOf("n0@0000000000000001");
-
-  @TempDir Path folder;
-  private final List<String> events = new ArrayList<>();
-  private final List<Throwable> fatal = new ArrayList<>();
-  private final DurableEntries entries = new DurableEntries();
-
-  /** Ratis's responses to entries, in order. */
-  private final Deque<CompletableFuture<AppendEntriesReplyProto>> logged = new ArrayDeque<>();
-
-  private RaftStorage storage;
-  private DurableVotes votes;
+  @TempDir Path directory;
+  private PlayedPeers peers;
 
   @BeforeEach
-  void open() throws IOException {
-    storage = Storages.open(folder.resolve("data/raft/group"));
-    votes =
-        new DurableVotes(
-            synced -> events.add("sync " + synced.getFileName()),
-            _ -> events.add("vote on disk"),
-            fatal::add);
-    votes.open(storage);
+  void start() throws IOException {
+    peers = new PlayedPeers(directory, NO_ELECTION);
   }
 
   @AfterEach
-  void close() throws IOException {
-    storage.close();
+  void stop() throws IOException {
+    peers.close();
   }
 
   @Test
-  void newDirectoriesAreSyncedUpToTheDataDirectory() {
-    assertThat(events)
-        .containsExactly("vote on disk", "sync data", "sync raft", "sync group", "sync current");
-  }
+  void newDirectoriesAreSyncedUpToTheDataDirectory() throws IOException {
+    List<String> synced = new ArrayList<>();
 
-  @Test
-  void aVoteIsSentOnceItIsOnDisk() throws Exception {
-    RaftServer guarded = RaftRpcGuard.guard(voter(7), votes, entries, new SnapshotDirectories());
-    events.clear();
-
-    assertThat(guarded.requestVote(question(SELF)).getTerm()).isEqualTo(7);
-    assertThat(events).containsExactly("vote in 7", "vote on disk");
-
-    assertThat(guarded.requestVote(question(SELF)).getTerm()).isEqualTo(7);
-    assertThat(events).containsExactly("vote in 7", "vote on disk", "vote in 7");
-  }
-
-  @Test
-  void aLearnerThatRequestsVotesIsNotShutDown() throws Exception {
-    RaftPeer learner = RaftPeer.newBuilder().setId("learner").build();
-    RaftServer.Division division =
-        standIn(
-            RaftServer.Division.class,
-            _ -> standIn(RaftConfiguration.class, _ -> List.of(learner)));
-    RequestVoteReplyProto.Builder reply =
-        RequestVoteReplyProto.newBuilder().setShouldShutdown(true);
-    RaftServer guarded =
-        RaftRpcGuard.guard(
-            server(method -> method.equals("getDivision") ? division : reply.build()),
-            votes,
-            entries,
-            new SnapshotDirectories());
-    RequestVoteRequestProto request =
-        RequestVoteRequestProto.newBuilder().setServerRequest(entry().getServerRequest()).build();
-
-    reply.getServerReplyBuilder().setRequestorId(learner.getId().toByteString());
-    assertThat(guarded.requestVote(request).getShouldShutdown()).isFalse();
-    reply.getServerReplyBuilder().setRequestorId(RaftPeerId.valueOf("removed").toByteString());
-    assertThat(guarded.requestVote(request).getShouldShutdown()).isTrue();
-  }
-
-  @Test
-  void aRequestForAnotherIncarnationIsNotDelivered() {
-    RaftServer guarded = RaftRpcGuard.guard(voter(7), votes, entries, new SnapshotDirectories());
-    events.clear();
-
-    assertThatThrownBy(
-            () -> guarded.requestVote(question(RaftPeerId.valueOf("n0@0000000000000002"))))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("n0@0000000000000002");
-    assertThat(events).isEmpty();
-  }
-
-  @Test
-  void aCandidateRequestsVotesAfterItsOwnVoteIsSynced() throws Exception {
-    List<Member> members = new Cluster(folder, Cluster.PACE).members(2);
-    try (RaftPort candidate = port(members.getFirst());
-        RaftPort other = port(members.getLast())) {
-      other.start();
-      candidate.addRaftPeers(List.of(RaftPeers.peer(members.getLast())));
-      storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(3, SELF));
-      events.clear();
-
-      awaitVote(candidate, members.getLast());
+    try (RaftStorage storage = Storages.open(directory.resolve("data/raft/group"))) {
+      var _ =
+          DurableVotes.open(
+              storage, each -> synced.add(each.getFileName().toString()), _ -> synced.add("votes"));
     }
 
-    assertThat(events).startsWith("vote on disk", "requestVote");
-  }
-
-  /** The first connection of a process may take longer than a candidate waits. */
-  private static void awaitVote(RaftPort candidate, Member voter) {
-    await()
-        .atMost(Cluster.PATIENCE)
-        .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> candidate.requestVote(question(RaftPeers.id(voter))) != null);
-  }
-
-  private RaftPort port(Member self) {
-    RaftServer voter =
-        server(method -> {
-          events.add(method);
-          return RequestVoteReplyProto.getDefaultInstance();
-        });
-    return new RaftPort(
-        new ReplicaConfig(
-            folder,
-            self,
-            Node.CLUSTER,
-            List.of(self),
-            Duration.ofMillis(500),
-            Duration.ofMillis(900),
-            "",
-            PeerTrust.NONE,
-            0,
-            RaftCallGuard.NONE),
-        new RaftService(voter, new LeaderFailureDetector(Duration.ofMillis(500))),
-        votes);
+    assertThat(synced).containsExactly("votes", "data", "raft", "group", "current");
   }
 
   @Test
-  void aVoteThatCannotBeSyncedIsNotSentAndStopsTheNode() throws Exception {
-    DurableVotes broken =
-        new DurableVotes(
-            _ -> {},
-            _ -> {
-              if (!events.isEmpty()) {
-                throw new IOException("the disk is gone");
-              }
-            },
-            fatal::add);
-    events.clear();
-    broken.open(storage);
-    RaftServer guarded = RaftRpcGuard.guard(voter(8), broken, entries, new SnapshotDirectories());
+  void aVoteSurvivesTheLossOfRatissRename() throws Exception {
+    Path file = peers.current().resolve(RaftFiles.VOTE);
+    byte[] before = Files.readAllBytes(file);
+    assertThat(peers.votesFor(peers.leaderOf(1), 7, at(1, 0))).isTrue();
 
-    assertThatThrownBy(() -> guarded.requestVote(question(SELF)))
-        .isInstanceOf(IOException.class)
-        .hasMessage("the disk is gone");
-    assertThat(fatal).singleElement().isInstanceOf(IOException.class);
+    peers.stop();
+    Files.write(file, before);
+    peers.start();
+
+    assertThat(peers.votesFor(peers.leaderOf(2), 7, at(1, 0))).isFalse();
+    assertThat(peers.node().replica.leadership().term()).isEqualTo(7);
   }
 
   @Test
-  void anInterruptedSyncNeitherRespondsNorStopsTheNodeAndTheNextOneRuns() throws Exception {
-    AtomicBoolean isInterrupted = new AtomicBoolean();
-    DurableVotes interrupted =
-        new DurableVotes(
-            _ -> {},
-            _ -> {
-              if (isInterrupted.getAndSet(false)) {
-                throw new ClosedByInterruptException();
-              }
-              events.add("synced");
-            },
-            fatal::add);
-    events.clear();
-    interrupted.open(storage);
-    events.clear();
-    events.add("opened");
-    isInterrupted.set(true);
-    RaftServer guarded =
-        RaftRpcGuard.guard(voter(8), interrupted, entries, new SnapshotDirectories());
+  void aNodeStillVotesIfOnlyRatissCopyCannotBeWritten() throws Exception {
+    block(RaftFiles.VOTE);
 
-    assertThatThrownBy(() -> guarded.requestVote(question(SELF)))
-        .isInstanceOf(ClosedByInterruptException.class);
-    assertThat(fatal).isEmpty();
-    assertThat(events).doesNotContain("synced");
+    assertThat(peers.votesFor(peers.leaderOf(1), 7, at(1, 0))).isTrue();
 
-    assertThat(guarded.requestVote(question(SELF)).getTerm()).isEqualTo(8);
-    assertThat(events).endsWith("synced");
+    assertThat(peers.node().replica.leadership().term()).isEqualTo(7);
+    assertThat(peers.node().fatal).isEmpty();
   }
 
   @Test
-  void entriesThatComeAgainAreAcknowledgedWhenTheirFirstWriteIsOnDisk() throws Exception {
-    CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
-    logged.addAll(List.of(first, taken(), taken()));
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
+  void aVoteThatCannotBeWrittenIsNotSentAndStopsTheNode() throws Exception {
+    block("votes");
 
-    var answer = guarded.appendEntriesAsync(entry());
-    var again = guarded.appendEntriesAsync(entry());
-    var heartbeat = guarded.appendEntriesAsync(entry().toBuilder().clearEntries().build());
-    assertThat(heartbeat).isCompleted();
-    assertThat(answer).isNotDone();
-    assertThat(again).isNotDone();
+    assertThatThrownBy(() -> peers.votesFor(peers.leaderOf(7), 7, at(1, 0)))
+        .isInstanceOf(IOException.class);
 
-    first.complete(AppendEntriesReplyProto.getDefaultInstance());
-    assertThat(answer).isCompleted();
-    assertThat(again).isCompleted();
+    assertThat(peers.node().fatal).singleElement().isInstanceOf(IOException.class);
+    // Ratis has the term in memory now, and would not write it again.
+    assertThatThrownBy(() -> peers.append(7, null, NOTHING, entry(7, 0)))
+        .hasMessageContaining("has failed");
+  }
+
+  /** Neither a write nor a rename replaces a directory that has entries. */
+  private void block(String file) throws IOException {
+    Files.delete(peers.current().resolve(file));
+    Files.createDirectories(peers.current().resolve(file).resolve("in the way"));
   }
 
   @Test
-  void entriesThatALaterRequestAppendedFirstAreAcknowledgedWhenThatWriteIsOnDisk()
-      throws Throwable {
-    CompletableFuture<AppendEntriesReplyProto> write = new CompletableFuture<>();
+  void aRequestForAnotherIncarnationIsNotDelivered() throws Exception {
+    Member other = peers.cluster.member(peers.node().self.name());
+    Inbox<AppendFrame> responses = new Inbox<>();
 
-    var overtaken =
-        entries.append(
-            () -> {
-              var _ = entries.append(() -> write, () -> 0);
-              return taken();
-            },
-            () -> 0);
+    ((PeersGrpc.PeersImplBase) peers.node().replica.peerService())
+        .append(responses)
+        .onNext(LeaderMessages.frame(LeaderMessages.from(peers.leaderOf(1), other, 1).build()));
 
-    assertThat(overtaken).isNotDone();
-    write.complete(AppendEntriesReplyProto.getDefaultInstance());
-    assertThat(overtaken).isCompleted();
+    assertThat(await().until(responses::failure, Objects::nonNull))
+        .hasMessageContaining(other.incarnation());
+    assertThat(peers.node().replica.leadership().term()).isZero();
   }
 
   @Test
-  void aRejectionIsSentAtOnce() throws Exception {
-    CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
-    logged.addAll(
-        List.of(
-            first,
-            CompletableFuture.completedFuture(
-                AppendEntriesReplyProto.newBuilder().setResult(AppendResult.NOT_LEADER).build())));
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
+  void anEntryThatComesAgainIsAcknowledgedWhenItsFirstWriteIsSynced() throws Exception {
+    var _ = peers.append(1, null, NOTHING, entry(1, 0));
+    CompletableFuture<AppendEntriesReplyProto> again;
 
-    assertThat(guarded.appendEntriesAsync(entry())).isNotDone();
-    assertThat(guarded.appendEntriesAsync(entry())).isCompleted();
-  }
+    // The log's thread takes this lock after each flush, so the next entry stays in its queue.
+    synchronized (RatisReflection.of(peers.log(), "fileLogWorker", "writeTasks")) {
+      var _ = peers.send(1, at(1, 0), NOTHING, entry(1, 1));
+      await().until(() -> peers.log().getFlushIndex() == 1);
+      var _ = peers.send(1, at(1, 1), NOTHING, entry(1, 2));
+      again = peers.send(1, at(1, 1), NOTHING, entry(1, 2));
 
-  @Test
-  void aWriteSupersededByASnapshotBlocksNothing() throws Exception {
-    logged.addAll(List.of(new CompletableFuture<>(), taken()));
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
-    assertThat(guarded.appendEntriesAsync(entry())).isNotDone();
-
-    entries.restart();
-
-    assertThat(guarded.appendEntriesAsync(entry())).isCompleted();
-  }
-
-  @Test
-  void noEntriesAreTakenOnceAWriteHasFailed() throws Exception {
-    CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
-    logged.addAll(List.of(first, taken(), taken()));
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
-    var answer = guarded.appendEntriesAsync(entry());
-    var again = guarded.appendEntriesAsync(entry());
-
-    // In this order, as Ratis does it.
-    entries.fail();
-    first.completeExceptionally(new IOException("the disk is gone"));
-
-    assertThat(answer).isCompletedExceptionally();
-    assertThat(again).isCompletedExceptionally();
-    assertThat(guarded.appendEntriesAsync(entry())).isCompletedExceptionally();
-  }
-
-  @Test
-  void entriesAreAcknowledgedWhenTheTermOfTheirLeaderIsOnDisk() throws Exception {
-    storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(3, SELF));
-    logged.addAll(List.of(taken(), taken()));
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
-
-    assertThat(guarded.appendEntriesAsync(entry().toBuilder().setLeaderTerm(3).build()))
-        .isCompleted();
-    var answer = guarded.appendEntriesAsync(entry().toBuilder().setLeaderTerm(4).build());
-    assertThat(answer).isNotDone();
-    events.clear();
-
-    storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(4, SELF));
-    assertThat(answer).succeedsWithin(Cluster.PATIENCE);
-    assertThat(events).containsExactly("vote on disk");
-  }
-
-  @Test
-  void entriesThatRatisRejectsBlockNothing() throws Exception {
-    RaftServer guarded = RaftRpcGuard.guard(follower(), votes, entries, new SnapshotDirectories());
-    assertThatThrownBy(() -> guarded.appendEntriesAsync(entry()))
-        .isInstanceOf(NoSuchElementException.class);
-    logged.add(taken());
-
-    assertThat(guarded.appendEntriesAsync(entry())).isCompleted();
-  }
-
-  /** The leader's connection broke, and it starts over. */
-  @Test
-  void aSnapshotThatIsBeingPutInPlaceIsNotRemovedByItsNextSending() throws Exception {
-    SnapshotDirectories snapshots = new SnapshotDirectories();
-    snapshots.init(storage);
-    Path arrived = storage.getStorageDir().getTmpDir().toPath().resolve("snapshot-1");
-    Files.createDirectories(arrived);
-    AtomicReference<@Nullable Thread> second = new AtomicReference<>();
-    AtomicBoolean isThere = new AtomicBoolean();
-    RaftServer guarded =
-        RaftRpcGuard.guard(
-            server(_ -> {
-              Thread begun = second.get();
-              if (begun == null) {
-                throw new IOException("the second sending is refused");
-              }
-              begun.start();
-              // It waits, or has gone as far as it can.
-              while (begun.getState() != Thread.State.BLOCKED && begun.isAlive()) {
-                Thread.onSpinWait();
-              }
-              isThere.set(Files.exists(arrived));
-              second.set(null);
-              throw new IOException("and so is the first");
-            }),
-            votes,
-            entries,
-            snapshots);
-    Thread again =
-        Thread.ofPlatform()
-            .unstarted(() ->
-                assertThatThrownBy(() -> guarded.installSnapshot(piece(0)))
-                    .isInstanceOf(IOException.class));
-    second.set(again);
-
-    assertThatThrownBy(() -> guarded.installSnapshot(piece(7))).hasMessage("and so is the first");
-
-    again.join();
-    snapshots.close();
-    assertThat(isThere).isTrue();
-    assertThat(arrived).doesNotExist();
-  }
-
-  @Test
-  void aSnapshotThatDoesNotFitIsRejectedBeforeAnythingIsWritten() throws Exception {
-    try (SnapshotDirectories snapshots = new SnapshotDirectories()) {
-      snapshots.init(storage);
-      RaftServer guarded =
-          RaftRpcGuard.guard(
-              server(_ -> {
-                throw new IOException("it reached Ratis");
-              }),
-              votes,
-              entries,
-              snapshots);
-      InstallSnapshotRequestProto.Builder huge = piece(0).toBuilder();
-      huge.getSnapshotChunkBuilder().setTotalSize(1L << 60);
-
-      assertThatThrownBy(() -> guarded.installSnapshot(huge.build()))
-          .hasMessageContaining("No space");
-      assertThat(snapshots.room().shortfallBytes()).isPositive();
-      assertThatThrownBy(() -> guarded.installSnapshot(piece(0))).hasMessage("it reached Ratis");
-      assertThat(snapshots.room().shortfallBytes()).isZero();
+      assertThat(peers.append(1, at(1, 2), NOTHING).getResult())
+          .as("a heartbeat")
+          .isEqualTo(AppendResult.SUCCESS);
+      assertThat(peers.append(0, null, NOTHING).getResult()).isEqualTo(AppendResult.NOT_LEADER);
+      assertThat(again).isNotDone();
     }
+
+    assertThat(Cluster.get(again).getMatchIndex()).isEqualTo(2);
+    assertThat(peers.node().fatal).isEmpty();
   }
 
-  private static InstallSnapshotRequestProto piece(int number) {
-    return InstallSnapshotRequestProto.newBuilder()
-        .setServerRequest(RaftRpcRequestProto.newBuilder().setReplyId(SELF.toByteString()))
-        .setSnapshotChunk(
-            InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder().setRequestIndex(number))
-        .build();
+  @Test
+  void noEntryIsAcknowledgedOnceAWriteHasFailed() throws Exception {
+    var _ = peers.append(1, null, NOTHING, entry(1, 0));
+    ((FileChannel) RatisReflection.of(peers.log(), "fileLogWorker", "out", "out", "fileChannel"))
+        .close();
+
+    assertThatThrownBy(() -> peers.append(1, at(1, 0), NOTHING, entry(1, 1)))
+        .isInstanceOf(ExecutionException.class);
+
+    assertThatThrownBy(() -> peers.append(1, at(1, 0), NOTHING, entry(1, 1)))
+        .hasMessageContaining("has failed");
+    assertThat(peers.node().fatal).isNotEmpty();
   }
 
-  private static CompletableFuture<AppendEntriesReplyProto> taken() {
-    return CompletableFuture.completedFuture(AppendEntriesReplyProto.getDefaultInstance());
+  @Test
+  void theFirstEntryOfANewLogDoesNotCountAsSynced() {
+    assertThat(RatisReflection.of(peers.log(), "fileLogWorker", "writeTasks", "index"))
+        .isEqualTo(NOTHING);
   }
 
-  private static AppendEntriesRequestProto entry() {
-    return AppendEntriesRequestProto.newBuilder()
-        .setServerRequest(
-            RaftRpcRequestProto.newBuilder()
-                .setReplyId(SELF.toByteString())
-                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.randomId())))
-        .addEntries(LogEntryProto.getDefaultInstance())
-        .build();
-  }
+  @Test
+  void aNodeStopsInsteadOfRemovingAnEntryThatItHasApplied() throws Exception {
+    var _ = peers.append(1, null, 1, voters(1, 0, peers.founders), entry(1, 1));
+    peers.cluster.awaitApplied(1);
+    // Ratis forgets the commit index.
+    peers.restart();
 
-  /** Responds to entries with the prepared responses. */
-  private RaftServer follower() {
-    RaftPeer self = RaftPeer.newBuilder().setId(SELF).build();
-    RaftServer.Division division =
-        standIn(
-            RaftServer.Division.class,
-            method ->
-                switch (method) {
-                  case "getRaftLog" -> standIn(RaftLog.class, _ -> 0L);
-                  case "getInfo" ->
-                      standIn(
-                          DivisionInfo.class,
-                          name -> name.equals("isFollower") ? true : LifeCycle.State.RUNNING);
-                  default ->
-                      standIn(
-                          RaftConfiguration.class,
-                          name ->
-                              switch (name) {
-                                case "getPeer" -> self;
-                                case "getLogEntryIndex" -> -1L;
-                                default -> List.of();
-                              });
-                });
-    return server(method ->
-        switch (method) {
-          case "getDivision" -> division;
-          case "appendEntriesAsync" -> logged.remove();
-          default -> throw new UnsupportedOperationException(method);
-        });
-  }
+    assertThatThrownBy(() -> peers.append(2, at(1, 0), NOTHING, entry(2, 1)))
+        .hasMessageContaining("entry 1 would be removed");
 
-  /** Votes in a term by writing Ratis's own file. */
-  private RaftServer voter(long term) {
-    return server(method ->
-        switch (method) {
-          case "requestVote" -> {
-            storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(term, SELF));
-            events.add("vote in " + term);
-            yield RequestVoteReplyProto.newBuilder().setTerm(term).build();
-          }
-          default -> throw new UnsupportedOperationException(method);
-        });
-  }
-
-  private interface Answers {
-    Object to(String method) throws IOException;
-  }
-
-  private static RaftServer server(Answers answers) {
-    return standIn(RaftServer.class, method -> method.equals("getId") ? SELF : answers.to(method));
-  }
-
-  private static <T> T standIn(Class<T> type, Answers answers) {
-    return type.cast(
-        Proxy.newProxyInstance(
-            DurabilityTest.class.getClassLoader(),
-            new Class<?>[] {type},
-            (_, method, _) -> answers.to(method.getName())));
-  }
-
-  private static RequestVoteRequestProto question(RaftPeerId to) {
-    return RequestVoteRequestProto.newBuilder()
-        .setServerRequest(RaftRpcRequestProto.newBuilder().setReplyId(to.toByteString()))
-        .build();
+    assertThat(peers.node().fatal).isNotEmpty();
+    assertThat(peers.log().getTermIndex(1)).isEqualTo(at(1, 1));
   }
 }

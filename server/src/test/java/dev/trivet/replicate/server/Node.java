@@ -11,7 +11,6 @@ import dev.trivet.replicate.RaftCallGuard;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaObservers;
 import dev.trivet.replicate.ReplicaTimings;
-import dev.trivet.replicate.ratis.RatisReflection;
 import dev.trivet.state.Applied;
 import dev.trivet.state.StateMachine;
 import dev.trivet.store.Store;
@@ -144,7 +143,7 @@ public final class Node implements AutoCloseable {
 
   /** Ratis's side of the replica. */
   public RaftServer.Division division() {
-    return (RaftServer.Division) RatisReflection.of(replica, "division");
+    return replica.division();
   }
 
   /** Others reach its Raft port alone from here on. */

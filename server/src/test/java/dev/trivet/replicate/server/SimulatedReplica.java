@@ -385,7 +385,7 @@ public final class SimulatedReplica implements CommandLog {
       if (member == null) {
         throw new IllegalStateException("unknown voter " + voter);
       }
-      return raft.observeTerm(member, attempt.patience())
+      return raft.observeTerm(member, attempt.timeout())
           .thenApply(term ->
               ObserveTermResponse.newBuilder()
                   .setMember(voter.getId().toString())

@@ -1,5 +1,9 @@
 package dev.trivet.replicate.server;
 
+import static dev.trivet.replicate.server.PlayedPeers.NOTHING;
+import static dev.trivet.replicate.server.PlayedPeers.NO_ELECTION;
+import static dev.trivet.replicate.server.PlayedPeers.at;
+import static dev.trivet.replicate.server.PlayedPeers.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,15 +15,11 @@ import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RatisReflection;
 import dev.trivet.replicate.ratis.SyncMark;
 import io.grpc.stub.StreamObserver;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.ClientId;
@@ -34,62 +34,42 @@ import org.junit.jupiter.api.io.TempDir;
 final class TruncationTest {
   @TempDir Path folder;
 
-  private record Ack(AppendResult result, long matchIndex, long flushIndex) {}
-
+  /** Otherwise the flush index of the removed entries would count for those that replace them. */
   @Test
-  void replacedEntriesAreAcknowledgedOnlyAfterTheyAreFlushed() throws Exception {
-    try (Cluster cluster = new Cluster(folder, Cluster.PACE)) {
-      cluster.founders.addAll(cluster.members(3));
-      Node follower = cluster.start(cluster.founders.getFirst());
-      RaftLog log = follower.division().getRaftLog();
-      Queue<Ack> acks = new ConcurrentLinkedQueue<>();
-      StreamObserver<AppendFrame> newLeader =
-          stream(
-              follower,
-              reply ->
-                  acks.add(new Ack(reply.getResult(), reply.getMatchIndex(), log.getFlushIndex())));
-      StreamObserver<AppendFrame> oldLeader = stream(follower, _ -> {});
+  void aTruncationWaitsForEarlierWritesAndIsDoneBeforeTheNextOne() throws Exception {
+    try (PlayedPeers peers = new PlayedPeers(folder, NO_ELECTION)) {
+      var _ = peers.append(1, null, NOTHING, entry(1, 0), entry(1, 1), entry(1, 2));
+      CompletableFuture<AppendEntriesReplyProto> replaced;
 
       // The log's thread takes this lock after each flush, so the rest queues up behind it.
-      synchronized (RatisReflection.of(log, "fileLogWorker", "writeTasks")) {
-        oldLeader.onNext(entries(cluster, 1, 0, 0, 0));
-        await().atMost(Cluster.PATIENCE).until(() -> log.getFlushIndex() == 0);
-        oldLeader.onNext(entries(cluster, 1, 1, 1, 2));
-        newLeader.onNext(entries(cluster, 2, 1, 1, 1));
-        newLeader.onNext(entries(cluster, 2, 2, 2, 2));
-        newLeader.onNext(entries(cluster, 2, 2, 3, 3));
+      synchronized (RatisReflection.of(peers.log(), "fileLogWorker", "writeTasks")) {
+        var _ = peers.send(1, at(1, 2), NOTHING, entry(1, 3));
+        await().until(() -> peers.log().getFlushIndex() == 3);
+        replaced = peers.send(2, at(1, 0), NOTHING, entry(2, 1));
+        await().until(() -> peers.node().replica.leadership().term() == 2);
+        var _ = CompletableFuture.runAsync(() -> peers.send(2, at(2, 1), 1).join());
+
+        await().during(Duration.ofMillis(300)).until(() -> peers.log().getLastCommittedIndex() < 1);
       }
 
-      await().atMost(Cluster.PATIENCE).until(() -> acks.size() == 3);
-      assertThat(acks)
-          .allSatisfy(ack -> {
-            assertThat(ack.result()).isEqualTo(AppendResult.SUCCESS);
-            assertThat(ack.flushIndex()).isGreaterThanOrEqualTo(ack.matchIndex());
-          });
+      assertThat(Cluster.get(replaced).getMatchIndex()).isOne();
+      assertThat(peers.log().getFlushIndex()).isOne();
+      assertThat(RatisReflection.of(peers.log(), "fileLogWorker", "writeTasks", "index"))
+          .isIn(0L, 1L);
     }
   }
 
   @Test
   void theSyncMarkFallsBeforeATruncationAndRisesWithTheNewEntries() throws Exception {
-    try (Cluster cluster = new Cluster(folder, Cluster.PACE)) {
-      cluster.founders.addAll(cluster.members(3));
-      Member member = cluster.founders.getFirst();
-      Node follower = cluster.start(member);
-      Path segments = RaftFiles.logs(cluster.folderOf(member)).getFirst();
-      RaftLog log = follower.division().getRaftLog();
-      StreamObserver<AppendFrame> oldLeader = stream(follower, _ -> {});
-      oldLeader.onNext(entries(cluster, 1, 0, 0, 5));
-      await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 5);
+    try (PlayedPeers peers = new PlayedPeers(folder, NO_ELECTION)) {
+      var _ = peers.append(1, null, NOTHING, entry(1, 0), entry(1, 1), entry(1, 2), entry(1, 3));
+      assertThat(SyncMark.read(peers.current())).isEqualTo(3);
 
-      // The log's thread waits for this lock after its next flush, and so before the truncation.
-      synchronized (RatisReflection.of(log, "fileLogWorker", "writeTasks")) {
-        oldLeader.onNext(entries(cluster, 1, 1, 6, 6));
-        stream(follower, _ -> {}).onNext(entries(cluster, 2, 1, 1, 2));
+      var _ = Cluster.get(peers.log().truncate(1));
+      assertThat(SyncMark.read(peers.current())).isZero();
 
-        await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 0);
-      }
-
-      await().atMost(Cluster.PATIENCE).until(() -> SyncMark.read(segments) == 2);
+      var _ = peers.append(2, at(1, 0), NOTHING, entry(2, 1), entry(2, 2));
+      assertThat(SyncMark.read(peers.current())).isEqualTo(2);
     }
   }
 
@@ -138,30 +118,5 @@ final class TruncationTest {
                       .setClientId(ClientId.randomId().toByteString())));
     }
     return LeaderMessages.frame(request.build());
-  }
-
-  private static StreamObserver<AppendFrame> stream(
-      Node follower, Consumer<AppendEntriesReplyProto> onReply) {
-    return ((PeersImplBase) follower.replica.peerService())
-        .append(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(AppendFrame frame) {
-                try {
-                  onReply.accept(
-                      AppendEntriesReplyProto.parseFrom(frame.getContent().toByteArray()));
-                } catch (IOException e) {
-                  throw new UncheckedIOException(e);
-                }
-              }
-
-              @Override
-              public void onError(Throwable failure) {
-                follower.fatal.add(failure);
-              }
-
-              @Override
-              public void onCompleted() {}
-            });
   }
 }

@@ -59,7 +59,7 @@ final class AppendStreamTest {
     assertThat(stream.hasRoomForHeartbeat()).isFalse();
     respondTo(1);
     assertThat(stream.hasRoomForHeartbeat()).isTrue();
-    assertThat(stream.unanswered()).isEqualTo(62);
+    assertThat(stream.pending()).isEqualTo(62);
   }
 
   @Test

@@ -17,10 +17,10 @@ final class CommitIndexNotifierTest {
     long last = first - 1;
     for (long commit = first; commit < first + entries; commit++) {
       pass(1);
-      long told = commitIndexNotifier.next(commit, entryBytes);
-      assertThat(told).isBetween(last, commit);
-      count += told > last ? 1 : 0;
-      last = told;
+      long sent = commitIndexNotifier.next(commit, entryBytes);
+      assertThat(sent).isBetween(last, commit);
+      count += sent > last ? 1 : 0;
+      last = sent;
     }
     return count;
   }
@@ -43,7 +43,7 @@ final class CommitIndexNotifierTest {
 
   @Test
   void aFollowerWithWatchersLearnsOfACommitWithTheNextEntry() {
-    commitIndexNotifier.answered(true);
+    commitIndexNotifier.onResponse(true);
 
     assertThat(toldOf(1, 100)).isEqualTo(100);
   }
@@ -68,7 +68,7 @@ final class CommitIndexNotifierTest {
 
   @Test
   void aWatcherOfTwoQuickWritesLearnsOfTheSecondAtOnce() {
-    commitIndexNotifier.answered(true);
+    commitIndexNotifier.onResponse(true);
     var _ = toldOf(1, 2);
 
     pass(6);
