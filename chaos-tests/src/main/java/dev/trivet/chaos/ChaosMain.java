@@ -65,6 +65,11 @@ public final class ChaosMain {
               "ROUNDS DIR",
               "wipe disks and replace the members"),
           new Subcommand(
+              "former-leader",
+              "scenario.FormerLeader",
+              "DIR",
+              "change the members while a former leader is down"),
+          new Subcommand(
               STALE_READS + " stale",
               "scenario.StaleReads",
               "ROUNDS DIR",
