@@ -275,7 +275,8 @@ public final class PathRestore implements AutoCloseable {
               }
             };
         try (TreeSource walk = new TreeWalk(root).without(isExcluded)) {
-          report.setRestoredFiles(TreeCopy.run(walk, new TolerantTarget(selecting, notes)).files());
+          long written = TreeCopy.run(walk, new TolerantTarget(selecting, notes)).files();
+          report.setRestoredFiles(report.getRestoredFiles() + written);
         } catch (IOException e) {
           throw partly(failure(e));
         } catch (TrivetException e) {

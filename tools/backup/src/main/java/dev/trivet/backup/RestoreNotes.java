@@ -26,6 +26,12 @@ final class RestoreNotes implements CopyListener {
   }
 
   @Override
+  public void failedLate(String path, String reason) {
+    report.setRestoredFiles(report.getRestoredFiles() - 1);
+    failed(path, reason);
+  }
+
+  @Override
   public void leftOut(TreeEntry entry) {
     warn("devices, FIFOs and sockets are restored only into a volume", entry.path());
   }

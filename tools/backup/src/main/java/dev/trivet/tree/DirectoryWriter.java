@@ -5,9 +5,12 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.util.Objects.requireNonNull;
 
 import com.google.common.base.Splitter;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.trivet.localio.DiskMap;
 import dev.trivet.localio.DistinctNames;
+import dev.trivet.localio.EarlySync;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.localio.PartFiles;
 import dev.trivet.localio.PathCalls;
@@ -33,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +62,10 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
   private final Keeps keeps;
   private final PathCalls calls;
   private final CopyListener listener;
+
+  /** Gets the failures and warnings from all threads. */
+  private final FileWriters writers;
+
   private final PendingFiles files = new PendingFiles(this::failToName);
   private final DistinctNames names = new DistinctNames(files);
 
@@ -79,7 +87,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
   private String checkedPath = "";
 
   private Path checked;
-  private int checkedModes;
+  private final AtomicInteger checkedModes = new AtomicInteger();
 
   /**
    * Writes nothing yet.
@@ -92,6 +100,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
     this.keeps = keeps;
     this.calls = calls;
     this.listener = listener;
+    this.writers = new FileWriters(listener);
   }
 
   /** Names the copy's source in its markers. */
@@ -207,6 +216,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
 
   @Override
   public long add(TreeEntry entry) throws IOException {
+    writers.report();
     if (entry.isSpecial()) {
       listener.leftOut(entry);
       return LEFT_OUT;
@@ -224,19 +234,17 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
     // A restore must not overwrite a file that appears meanwhile.
     boolean replaces = old != null || (keeps != Keeps.EVERYTHING && keeps != Keeps.PRIVATE);
     if (!entry.hardLink().isEmpty()) {
+      if (entry.attributes().getLinks() <= 1) {
+        // An archive does not announce that a file has further names.
+        writers.await();
+      }
       Path first = locate(entry.hardLink());
       files.putLink(target, replaces, part -> Files.createLink(part, files.current(first)));
       return 0;
     }
     Metadata wanted = decide(entry, old);
     if (entry.type() == Modes.REGULAR) {
-      try {
-        return addFile(target, entry, wanted, replaces, old != null);
-      } catch (IOException e) {
-        throw e instanceof FileSystemException || e instanceof InterruptedIOException
-            ? e
-            : FileErrors.renaming(target, e);
-      }
+      return addFile(new NewFile(target, entry.path(), wanted, replaces, old != null), entry);
     }
     files.putLink(
         target,
@@ -284,35 +292,93 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
     directories.put(DiskMap.bytes(directories.size()), record.toByteString());
   }
 
-  private long addFile(
-      Path target, TreeEntry entry, Metadata wanted, boolean replaces, boolean exists)
-      throws IOException {
+  /**
+   * A regular file to write.
+   *
+   * @param exists whether a file has its name
+   */
+  private record NewFile(
+      Path target, String path, Metadata wanted, boolean replaces, boolean exists) {}
+
+  private long addFile(NewFile file, TreeEntry entry) throws IOException {
+    Attributes source =
+        entry.attributes(); // A single file must fail its command, a link needs its file, and a
+    // local one may grow.
+    if (entry.isRoot()
+        || source.getLinks() > 1
+        || source.getSizeBytes() > FileWriters.MAX_FILE_BYTES
+        || entry.file() instanceof LocalFile) {
+      return write(file, entry.file()::copyTo);
+    }
+    // They are copied, because each may be a part of a large buffer.
+    Map<Long, ByteString> pieces = new LinkedHashMap<>();
+    long size =
+        entry
+            .file()
+            .copyTo((offset, bytes) ->
+                pieces.put(offset, UnsafeByteOperations.unsafeWrap(bytes.toByteArray())));
+    writers.submit(
+        entry.path(),
+        size,
+        () ->
+            write(
+                file,
+                sink -> {
+                  for (Map.Entry<Long, ByteString> piece : pieces.entrySet()) {
+                    sink.accept(piece.getKey(), piece.getValue());
+                  }
+                  return size;
+                }));
+    return pieces.values().stream().mapToLong(ByteString::size).sum();
+  }
+
+  /** As {@link TreeFile#copyTo(TreeFile.Sink)}. */
+  private interface Content {
+    long copyTo(TreeFile.Sink sink) throws IOException;
+  }
+
+  /** Returns the bytes of data. Thread-safe. */
+  @CanIgnoreReturnValue
+  private long write(NewFile file, Content content) throws IOException {
+    try {
+      return put(file, content);
+    } catch (IOException e) {
+      throw e instanceof FileSystemException || e instanceof InterruptedIOException
+          ? e
+          : FileErrors.renaming(file.target(), e);
+    }
+  }
+
+  private long put(NewFile file, Content content) throws IOException {
     AtomicLong written = new AtomicLong();
-    boolean isAsAnyNewFile = keeps == Keeps.DATA && !wanted.hasOwner();
+    boolean isLocal = PendingFiles.isLocal(file.target());
+    boolean isAsAnyNewFile = keeps == Keeps.DATA && !file.wanted().hasOwner();
     files.putFile(
-        target,
-        replaces,
+        file.target(),
+        file.replaces(),
         /* isPrivate= */ !isAsAnyNewFile,
         out -> {
-          long size =
-              entry
-                  .file()
-                  .copyTo((offset, bytes) -> {
-                    write(out, offset, bytes);
-                    listener.copied(bytes.size());
-                    written.addAndGet(bytes.size());
-                  });
+          long size;
+          try (EarlySync sync = new EarlySync(out)) {
+            size =
+                content.copyTo((offset, bytes) -> {
+                  write(out, offset, bytes);
+                  sync.wrote(isLocal ? bytes.size() : 0);
+                  listener.copied(bytes.size());
+                  written.addAndGet(bytes.size());
+                });
+          }
           if (written.get() < size && out.size() < size) {
             write(out, size - 1, ByteString.copyFrom(new byte[1]));
           }
-          if (exists && !PendingFiles.isLocal(target)) {
+          if (file.exists() && !isLocal) {
             // A volume must have accepted the data before the old file goes.
             out.force(true);
           }
         },
         part -> {
           if (!isAsAnyNewFile) {
-            setAttributes(part, entry.path(), wanted);
+            setAttributes(part, file.path(), file.wanted());
           }
         });
     return written.get();
@@ -337,21 +403,21 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
       throw ofOwner;
     }
     if (ofOwner != null) {
-      listener.warn("owners are not kept (" + FileErrors.reason(ofOwner) + ")", path);
+      writers.warn("owners are not kept (" + FileErrors.reason(ofOwner) + ")", path);
     }
     if (shortfall.lacksAcl()) {
-      listener.warn("ACLs are not kept, and the users that they name lose their access", path);
+      writers.warn("ACLs are not kept, and the users that they name lose their access", path);
     }
     if (!wanted.otherXattrs().isEmpty()) {
-      listener.warn("extended attributes are restored only into a volume", path);
+      writers.warn("extended attributes are restored only into a volume", path);
     }
-    if (Modes.isRegular(wanted.attributes()) && checkedModes < CHECKED_MODES) {
-      checkedModes++;
+    if (Modes.isRegular(wanted.attributes())
+        && checkedModes.getAndUpdate(count -> Math.min(count + 1, CHECKED_MODES)) < CHECKED_MODES) {
       if ((((Integer) Files.getAttribute(file, "unix:mode", NOFOLLOW_LINKS)
                   ^ shortfall.permissions())
               & 0777)
           != 0) {
-        listener.warn(
+        writers.warn(
             "the target does not keep permissions, so others may be able to read the files", path);
       }
     }
@@ -364,7 +430,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
       Instant time = Instant.EPOCH.plusNanos(nanos);
       Instant stored = Files.getLastModifiedTime(file, NOFOLLOW_LINKS).toInstant();
       if (Duration.between(time, stored).abs().compareTo(COARSEST_STEP) > 0) {
-        listener.failed(
+        writers.failed(
             path, "it is copied without its time, " + time + ", which the target cannot store");
       }
     }
@@ -374,7 +440,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
     if (FileErrors.hitsAllFiles(failure)) {
       throw failure;
     }
-    listener.failed(
+    writers.failedLate(
         "./" + RawPaths.bytesOf(root.relativize(target)).toString(ISO_8859_1),
         FileErrors.reason(failure));
   }
@@ -382,6 +448,7 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
   /** Directories get their times and modes last, and the deepest first. */
   @Override
   public void finish() throws IOException {
+    writers.await();
     files.publish();
     for (long number = directories.size() - 1; number >= 0; number--) {
       InputStream record = requireNonNull(directories.get(DiskMap.bytes(number))).newInput();
@@ -395,10 +462,11 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
         if (FileErrors.hitsAllFiles(e)) {
           throw e;
         }
-        listener.failed(path, "cannot set the directory's attributes: " + FileErrors.reason(e));
+        writers.failed(path, "cannot set the directory's attributes: " + FileErrors.reason(e));
       }
     }
     files.commit();
+    writers.report();
     if (!markers.isEmpty()) {
       for (Path marker : markers.values()) {
         files.delete(marker);
@@ -410,8 +478,9 @@ public final class DirectoryWriter implements TreeTarget.Browsable {
   @Override
   public void close() throws IOException {
     try (directories;
-        names) {
-      files.close();
+        names;
+        files) {
+      writers.await();
     }
   }
 }

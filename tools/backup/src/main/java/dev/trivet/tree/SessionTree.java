@@ -26,8 +26,11 @@ import org.jspecify.annotations.Nullable;
 public final class SessionTree {
   private static final int SMALL_FILE_BYTES = 64 << 10;
 
-  /** Of one listing or file. */
+  /** Of one listing. */
   private static final int AHEAD = 4;
+
+  /** Of one file. */
+  private static final int PIECES_AHEAD = 8;
 
   /** Of all listings together. */
   private static final int ALL_AHEAD = 24;
@@ -136,7 +139,7 @@ public final class SessionTree {
       Deque<Background<ByteString>> pieces = new ArrayDeque<>();
       long requested = range.offset() + PIECE_BYTES;
       for (long at = range.offset(); at < range.end(); at += PIECE_BYTES) {
-        for (; requested < range.end() && pieces.size() < AHEAD; requested += PIECE_BYTES) {
+        for (; requested < range.end() && pieces.size() < PIECES_AHEAD; requested += PIECE_BYTES) {
           pieces.add(request(requested, range.end()));
         }
         sink.accept(

@@ -47,7 +47,9 @@ final class DirectoryWriterTest {
         new TreeFile() {
           @Override
           public Attributes attributes() {
-            return TreeFile.empty(Modes.REGULAR | 0600).attributes();
+            return TreeFile.empty(Modes.REGULAR | 0600).attributes().toBuilder()
+                .setSizeBytes(1 << 20)
+                .build();
           }
 
           @Override

@@ -2,11 +2,11 @@ package dev.trivet.cli.objects;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.trivet.localio.EarlySync;
 import dev.trivet.localio.PendingFiles;
 import dev.trivet.tree.FileAccess;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -73,7 +73,11 @@ public final class AtomicDownload {
         /* replaces= */ true,
         // The new content may be as private as the old.
         isPrivate || old != null,
-        out -> known.set(content.writeTo(Channels.newOutputStream(out))),
+        out -> {
+          try (EarlySync sync = new EarlySync(out)) {
+            known.set(content.writeTo(sync.stream()));
+          }
+        },
         part -> {
           finisher.apply(part, requireNonNull(known.get()));
           if (old != null) {
