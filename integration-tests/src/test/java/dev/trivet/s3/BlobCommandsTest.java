@@ -11,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -116,6 +117,25 @@ final class BlobCommandsTest {
     assertThat(Arrays.mismatch(node.read("resumed", "large"), content)).isEqualTo(-1);
     assertThat(node.run(0, "bucket inspect resumed")).containsPattern("open uploads +0");
     assertThat(node.run(0, "blob sync " + tree + " trivet:resumed")).contains("1 unchanged");
+  }
+
+  @Test
+  void aFileThatChangesBetweenItsDigestAndItsUploadIsNotStored(@TempDir Path tree)
+      throws IOException {
+    Path file = Files.write(tree.resolve("large"), InProcessNode.randomBytes(6 << 20));
+
+    assertThatThrownBy(() ->
+            upload("changed")
+                .put(
+                    file,
+                    part ->
+                        () -> {
+                          Files.write(file, new byte[100], StandardOpenOption.WRITE);
+                          return part.open();
+                        }))
+        .hasMessageContaining("changed while it was read");
+
+    assertThat(node.run(0, "bucket inspect changed")).containsPattern("open uploads +0");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.trivet.transfer;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.BlobSource;
@@ -7,16 +9,17 @@ import dev.trivet.client.Blobs;
 import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.parallel.Workers;
 import dev.trivet.proto.api.PutBlobHeader;
 import dev.trivet.proto.blobs.CreateUpload;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
 import dev.trivet.proto.blobs.TransferStep;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.nio.channels.Channels;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /**
  * Stores a file or a stream as one blob: with a single put if it fits in one part, otherwise in
@@ -37,6 +42,7 @@ public final class FileUpload {
   public static final int DEFAULT_PART_BYTES = 64 << 20;
 
   private static final int CHUNK_BYTES = 256 << 10;
+  private static final int PARALLEL_PARTS = 4;
 
   /**
    * After these errors a single put may still succeed: the quota has no room for the parts beside
@@ -48,6 +54,7 @@ public final class FileUpload {
   private final Blobs blobs;
   private final PutBlobHeader header;
   private final long partBytes;
+  private int partsInFlight = 1;
   private final List<Part> parts = new ArrayList<>();
 
   /** Covers the bytes of {@code parts} between calls of {@link #addPart}. */
@@ -60,6 +67,12 @@ public final class FileUpload {
     this.blobs = blobs;
     this.header = header;
     this.partBytes = partBytes;
+  }
+
+  /** Sends several parts of a file at once, for a command that has no other upload. */
+  public FileUpload inParallel() {
+    partsInFlight = PARALLEL_PARTS;
+    return this;
   }
 
   /**
@@ -120,23 +133,85 @@ public final class FileUpload {
                       header.getContentType())
                   .toString());
       try {
-        long offset = 0;
-        for (long length : ResumableUpload.partSizes(size, partBytes)) {
-          addPart(upload, observer.apply(range(channel, offset, length)));
-          if (parts.getLast().getSizeBytes() != length) {
-            IOException shrunk = new IOException(file + " became shorter while it was read");
-            upload.abortAfter(shrunk);
-            throw shrunk;
-          }
-          offset += length;
-        }
+        putParts(upload, channel, ResumableUpload.partSizes(size, partBytes), observer);
         return complete(upload);
+      } catch (UncheckedIOException e) {
+        IOException failure = requireNonNull(e.getCause());
+        if (failure instanceof ChangedException) {
+          upload.abortAfter(failure);
+        }
+        throw failure;
       } catch (TrivetException e) {
         if (e.code() == ErrorCode.NO_SPACE || e.code() == ErrorCode.BUCKET_QUOTA_EXCEEDED) {
           upload.abortAfter(e);
         }
         throw e;
       }
+    }
+  }
+
+  /** The file differs between two reads. */
+  private static final class ChangedException extends IOException {
+    ChangedException() {
+      super("it changed while it was read");
+    }
+  }
+
+  /**
+   * This thread reads each part for the digest, and another one again to send it. A checksum shows
+   * that both got the same bytes.
+   */
+  private void putParts(
+      ResumableUpload upload,
+      FileChannel file,
+      List<Long> sizes,
+      UnaryOperator<BlobSource> observer)
+      throws IOException {
+    Part[] stored = new Part[sizes.size()];
+    try (Workers workers = new Workers(partsInFlight)) {
+      for (int i = 0; i < stored.length; i++) {
+        int number = i + 1;
+        long length = sizes.get(i);
+        BlobSource range = range(file, i * sizes.getFirst(), length);
+        CheckedInputStream hashed =
+            new CheckedInputStream(new DigestInputStream(range.open(), sha256), new CRC32C());
+        Part earlier = upload.earlier(number);
+        if (earlier == null) {
+          var _ = ByteStreams.exhaust(hashed);
+        } else if (earlier.getEtag().equals(Digests.md5Hex(observer.apply(() -> hashed).open()))) {
+          stored[i] = earlier;
+          continue;
+        }
+        workers.submit(() ->
+            stored[number - 1] =
+                putChecked(
+                    upload,
+                    number,
+                    observer.apply(range),
+                    length,
+                    hashed.getChecksum().getValue()));
+      }
+    }
+    parts.addAll(List.of(stored));
+  }
+
+  private static Part putChecked(
+      ResumableUpload upload, int number, BlobSource content, long length, long checksum) {
+    CRC32C sent = new CRC32C();
+    try {
+      Part part =
+          upload.put(
+              number,
+              () -> {
+                sent.reset();
+                return new CheckedInputStream(content.open(), sent);
+              });
+      if (part.getSizeBytes() != length || sent.getValue() != checksum) {
+        throw new ChangedException();
+      }
+      return part;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -154,12 +229,7 @@ public final class FileUpload {
           sha256 = Digests.copy(before);
           return new DigestInputStream(content.open(), sha256);
         };
-    int number = parts.size() + 1;
-    Part earlier = upload.earlier(number);
-    parts.add(
-        earlier != null && earlier.getEtag().equals(Digests.md5Hex(hashed.open()))
-            ? earlier
-            : upload.put(number, hashed));
+    parts.add(upload.put(parts.size() + 1, hashed));
   }
 
   private Manifest complete(ResumableUpload upload) {
@@ -177,11 +247,25 @@ public final class FileUpload {
 
   private static BlobSource range(FileChannel channel, long offset, long length) {
     return () ->
-        new FilterInputStream(
-            ByteStreams.limit(Channels.newInputStream(channel.position(offset)), length)) {
+        new InputStream() {
+          private long done;
+
           @Override
-          public void close() {
-            // The next part needs the channel.
+          public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+          }
+
+          @Override
+          public int read(byte[] bytes, int from, int count) throws IOException {
+            int read =
+                done == length
+                    ? -1
+                    : channel.read(
+                        ByteBuffer.wrap(bytes, from, (int) Math.min(count, length - done)),
+                        offset + done);
+            done += Math.max(0, read);
+            return read;
           }
         };
   }

@@ -120,7 +120,7 @@ final class BlobCpCommand extends ClientCall {
             .setKey(target.key())
             .setContentType(ContentTypes.of(target.key(), contentType))
             .build();
-    FileUpload upload = new FileUpload(client.blobs(), header, partBytes);
+    FileUpload upload = new FileUpload(client.blobs(), header, partBytes).inParallel();
     try {
       tell("stored " + target, isStandard ? upload.put(System.in) : put(upload, file));
     } catch (IOException e) {
