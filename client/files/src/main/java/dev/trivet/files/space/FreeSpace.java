@@ -24,12 +24,12 @@ public record FreeSpace(long quotaBytes, long diskBytes, VolumeResponse response
         response);
   }
 
-  /** What statfs shows: the smaller of the two. */
+  /** What statfs shows. The total is less than the quota if the disks lack the room for it. */
   public FileSystem.Usage usage() {
     VolumeRecord volume = response.getVolume();
     long free = Math.min(quotaBytes, diskBytes);
     long total = Allowance.bounded(volume.getQuotaBytes());
-    if (total == 0) {
+    if (total == 0 || diskBytes < quotaBytes) {
       free = Math.min(free, UNKNOWN_FREE_BYTES);
       total = usedBytes(volume) + free;
     }
