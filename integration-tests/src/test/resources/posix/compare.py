@@ -1,6 +1,6 @@
 # Makes the same random calls in a local directory and through mounts of one volume, and prints the first difference.
 # The test defines "seed", "steps", "mounts" and the directory "local".
-import ctypes, errno, mmap, os, random, sys
+import collections, ctypes, errno, mmap, os, random, sys
 
 NAMES = 'abc'
 BLOCK = 4096
@@ -76,6 +76,26 @@ class Side:
         os.rename(other, path)
 
 
+def list_while_changing(directory, changed, count, new_name):
+    """Adds or renames a file for each entry. Returns whether that ended, and the first names that were not listed exactly once."""
+    os.mkdir(directory)
+    names = [f'{number}.jpg' for number in range(count)] + ['y']
+    for name in names:
+        os.mknod(f'{directory}/{name}')
+    visits = collections.Counter()
+    with os.scandir(directory) as entries:
+        for visit, entry in enumerate(entries):
+            # On ext4 a new name is listed with a chance of a half.
+            if visit > 4 * len(names):
+                return False, []
+            visits[entry.name] += 1
+            if new_name is None:
+                os.rename(f'{changed}/{entry.name}', f'{changed}/{entry.name}.done')
+            else:
+                os.mknod(f'{changed}/' + new_name.format(name=entry.name, visit=visit))
+    return True, [name for name in names if visits[name] != 1][:5]
+
+
 def outcome(call, *arguments):
     try:
         return call(*arguments)
@@ -110,4 +130,12 @@ for step in range(steps):
         for name in NAMES:
             for mount in mounts:
                 require(step, f'{mount}/{name}', outcome(look, f'{mount}/{name}'), outcome(look, f'{local}/{name}'))
+NEW_NAMES = [None, 'thumb_{name}', 'new_{visit:06}']
+for number, (count, new_name) in enumerate([(random.randrange(1, 20), each) for each in NEW_NAMES] + [(1100, random.choice(NEW_NAMES))]):
+    # Each change through another mount takes commits, so the large directory is changed through its own.
+    mount = random.choice(mounts)
+    changing = mount if count > 20 else random.choice(mounts)
+    require(steps, f'listing {count} names while adding {new_name}',
+            outcome(list_while_changing, f'{mount}/{number}', f'{changing}/{number}', count, new_name),
+            outcome(list_while_changing, f'{local}/{number}', f'{local}/{number}', count, new_name))
 print('agrees')

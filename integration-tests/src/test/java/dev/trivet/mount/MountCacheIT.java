@@ -4,7 +4,6 @@ import static dev.trivet.mount.TestMount.ROOT;
 import static dev.trivet.mount.TestMount.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.VolumeFiles;
@@ -112,11 +111,11 @@ final class MountCacheIT extends InProcessMounts {
   void aPositionInADirectoryStaysValidWhenEarlierNamesAreRemoved() {
     List<String> names = fill(2000);
     DirectoryStream stream = new DirectoryStream(new AtomicLong());
-    assertThat(stream.get(2000, this::listRoot)).isNull();
+    assertThat(stream.get(2000, mount.state.cache().names(ROOT))).isNull();
 
     names.subList(0, 50).forEach(each -> mount.state.names().unlink(ROOT, name(each)));
 
-    assertThat(stream.get(100, this::listRoot))
+    assertThat(stream.get(100, mount.state.cache().names(ROOT)))
         .extracting(DirectoryName::name)
         .isEqualTo(name(names.get(100)));
   }
@@ -126,9 +125,9 @@ final class MountCacheIT extends InProcessMounts {
     List<String> names = fill(FILES);
     AtomicLong retained = new AtomicLong(1L << 40);
     DirectoryStream stream = new DirectoryStream(retained);
-    assertThat(stream.get(FILES, this::listRoot)).isNull();
+    assertThat(stream.get(FILES, mount.state.cache().names(ROOT))).isNull();
 
-    assertThat(stream.get(300, this::listRoot))
+    assertThat(stream.get(300, mount.state.cache().names(ROOT)))
         .extracting(DirectoryName::name)
         .isEqualTo(name(names.get(300)));
 
@@ -181,7 +180,7 @@ final class MountCacheIT extends InProcessMounts {
         });
 
     while (!renames.isDone()) {
-      assertThat(mount.state.cache().list(ROOT, name(""))).hasSize(1);
+      assertThat(mount.state.cache().names(ROOT).list(name("")).names()).hasSize(1);
     }
 
     renames.join();
@@ -202,9 +201,5 @@ final class MountCacheIT extends InProcessMounts {
     names.forEach(each -> mount.make(ROOT, each, FileTypes.REGULAR));
     mount.state.changes().drain();
     return names.stream().sorted().toList();
-  }
-
-  private List<DirectoryName> listRoot(ByteString after) {
-    return mount.state.cache().list(ROOT, after);
   }
 }

@@ -168,7 +168,7 @@ final class SharingMount implements AutoCloseable {
     List<String> names = new ArrayList<>();
     while (true) {
       ByteString after = TestMount.name(names.isEmpty() ? "" : names.getLast());
-      List<DirectoryName> page = call(files -> files.list(directory, after));
+      List<DirectoryName> page = call(files -> files.names(directory).list(after).names());
       if (page.isEmpty()) {
         return names;
       }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.files.MountState;
 import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.WriteMemory;
 import dev.trivet.files.journal.Futures;
@@ -29,7 +30,6 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 
 /** The mount's logic on a real session, called the way the kernel would call it. */
 final class TestMount implements AutoCloseable {
@@ -134,8 +134,7 @@ final class TestMount implements AutoCloseable {
   List<String> list(long directory) {
     DirectoryStream stream = new DirectoryStream(new AtomicLong());
     List<String> names = new ArrayList<>();
-    Function<ByteString, List<DirectoryName>> source =
-        after -> state.cache().list(directory, after);
+    Listing.Source source = state.cache().names(directory);
     for (DirectoryName each = stream.get(0, source);
         each != null;
         each = stream.get(names.size(), source)) {

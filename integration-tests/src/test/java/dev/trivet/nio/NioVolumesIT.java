@@ -47,6 +47,7 @@ import java.nio.file.ReadOnlyFileSystemException;
 import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,6 +87,47 @@ final class NioVolumesIT {
   @AfterAll
   static void stop() {
     node.close();
+  }
+
+  @Test
+  void aListingEndsAlthoughEachEntryIsRenamedToALaterName() throws IOException {
+    try (FileSystem files = node.open(node.newVolume())) {
+      for (int count : List.of(3, 1500)) {
+        Path parent = Files.createDirectory(files.getPath("of-" + count));
+        List<Path> created = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+          created.add(Files.createFile(parent.resolve("%04d".formatted(i))));
+        }
+
+        List<Path> visited = new ArrayList<>();
+        try (Stream<Path> entries = Files.list(parent)) {
+          for (Iterator<Path> each = entries.limit(2L * count).iterator(); each.hasNext(); ) {
+            visited.add(each.next());
+            Files.move(
+                visited.getLast(), parent.resolve("done-" + visited.getLast().getFileName()));
+          }
+        }
+
+        assertThat(visited).startsWith(created.toArray(Path[]::new));
+        assertThat(visited.size()).isLessThanOrEqualTo(count + count / 40);
+      }
+    }
+  }
+
+  @Test
+  void onlyTemporaryFilesAndDirectoriesArePrivate() throws IOException {
+    try (FileSystem files = node.open(node.newVolume())) {
+      Path root = files.getPath("/");
+
+      assertThat(
+              List.of(
+                  Files.createTempFile(root, "a", null),
+                  Files.createTempDirectory(root, "b"),
+                  Files.createFile(root.resolve("c")),
+                  Files.createDirectory(root.resolve("d"))))
+          .extracting(each -> PosixFilePermissions.toString(Files.getPosixFilePermissions(each)))
+          .containsExactly("rw-------", "rwx------", "rw-r--r--", "rwxr-xr-x");
+    }
   }
 
   @Test

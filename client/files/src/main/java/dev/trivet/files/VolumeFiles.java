@@ -10,6 +10,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.files.cache.Inode;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Ownership;
 import dev.trivet.files.content.OpenFile;
@@ -326,8 +327,8 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
   }
 
   @Override
-  public List<DirectoryName> list(long directory, ByteString after) {
-    return cache.list(directory, after);
+  public Listing.Source names(long directory) {
+    return cache.names(directory);
   }
 
   @Override

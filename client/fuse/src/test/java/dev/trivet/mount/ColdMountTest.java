@@ -69,10 +69,10 @@ final class ColdMountTest {
     try (MountState state = mount(32 << 20)) {
       VolumeFiles files = new VolumeFiles(state);
 
-      List<DirectoryName> page = files.list(ROOT, ByteString.EMPTY);
+      List<DirectoryName> page = files.names(ROOT).list(ByteString.EMPTY).names();
       while (!page.isEmpty()) {
         page.forEach(each -> sync(files, each.name()));
-        page = files.list(ROOT, page.getLast().name());
+        page = files.names(ROOT).list(page.getLast().name()).names();
       }
       files.syncDirectory(ROOT);
 

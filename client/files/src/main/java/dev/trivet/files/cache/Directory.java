@@ -124,28 +124,28 @@ final class Directory {
     }
   }
 
-  /** The next names, empty at the end; null if the cache cannot tell. */
-  @Nullable List<DirectoryName> listIfKnown(ByteString after, int limit) {
+  /** The next names; null if the cache cannot tell. */
+  @Nullable NamePage listIfKnown(ByteString after, int limit) {
     if (!evicted.isEmpty() || !isCovered(after)) {
       return null;
     }
-    List<DirectoryName> names = list(after, isScanned ? null : scannedTo, limit);
-    return names.isEmpty() && !isScanned ? null : names;
+    NamePage page = list(after, isScanned ? null : scannedTo, limit);
+    return page.names().isEmpty() && !isScanned ? null : page;
   }
 
   /** The cached names in a range, which is open-ended if {@code last} is null. */
-  List<DirectoryName> list(ByteString after, @Nullable ByteString last, int limit) {
+  NamePage list(ByteString after, @Nullable ByteString last, int limit) {
     Map<ByteString, Name> range =
         last == null ? present.tailMap(after, false) : present.subMap(after, false, last, true);
     // Not a stream: it would count the whole range first.
     List<DirectoryName> names = new ArrayList<>();
     for (Name entry : range.values()) {
       if (names.size() == limit) {
-        break;
+        return new NamePage(names, false);
       }
       names.add(entry.value);
     }
-    return names;
+    return new NamePage(names, last == null);
   }
 
   boolean hasExistingName() {

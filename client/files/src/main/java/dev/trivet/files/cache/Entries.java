@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.SequencedSet;
+import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,10 @@ final class Entries {
   private final Map<Long, Inode> inodes = new HashMap<>();
   private final SequencedSet<Cached> byLastUse = new LinkedHashSet<>();
   private final Budget.Share share = Budget.CACHES.share();
+
+  /** Directories share these counts, which therefore outlast their eviction. */
+  private final AtomicLongArray additions = new AtomicLongArray(256);
+
   private long heapBytes;
   private boolean isClosed;
 
@@ -59,6 +64,15 @@ final class Entries {
     }
     touch(entry);
     touch(directory);
+  }
+
+  /** See {@link Listing.Source#additions}. Needs no lock. */
+  long additions(long directory) {
+    return additions.get(Math.floorMod(directory, additions.length()));
+  }
+
+  void countAdditions(long directory, int count) {
+    additions.addAndGet(Math.floorMod(directory, additions.length()), count);
   }
 
   /** As {@link #inode}, but does not count as a use. */

@@ -67,6 +67,7 @@ final class FeedUpdates {
   }
 
   private void applyName(NameChange name) {
+    entries.countAdditions(name.getParent(), name.getInode() == 0 ? 0 : 1);
     Inode parent = entries.peek(name.getParent());
     if (parent != null && parent.validUntil != Inode.NEVER) {
       put(parent, name);
@@ -91,6 +92,7 @@ final class FeedUpdates {
     outdate(inode, Inode.NEVER);
     if (inode.isDirectory()) {
       entries.clearNames(inode);
+      entries.countAdditions(inode.number(), Listing.MAX_SCOUTED_PAGES);
     }
   }
 

@@ -7,7 +7,6 @@ import dev.trivet.proto.files.DirectoryEntry;
 import dev.trivet.proto.sharing.ReadSharedRequest;
 import dev.trivet.proto.sharing.ReadSharedResponse;
 import dev.trivet.xattr.Xattrs;
-import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -30,7 +29,7 @@ final class Loader {
   /**
    * @param last where the page ends on the cluster; null at the end of the directory
    */
-  private record Page(List<DirectoryName> names, @Nullable ByteString last) {}
+  private record Page(NamePage cached, @Nullable ByteString last) {}
 
   private final Object lock;
   private final Entries entries;
@@ -39,7 +38,8 @@ final class Loader {
   private final LongSupplier committedSequence;
 
   /** For the requests in flight: the committed sequence number when each was sent, and a count. */
-  @GuardedBy("lock") private final NavigableMap<Long, Integer> requests = new TreeMap<>();
+  @GuardedBy("lock")
+  private final NavigableMap<Long, Integer> requests = new TreeMap<>();
 
   Loader(
       Object lock,
@@ -155,10 +155,10 @@ final class Loader {
       sequence = inode.sequence;
       position = feed.position();
     }
-    List<DirectoryName> names = loadNames(inode, ByteString.EMPTY);
+    NamePage first = loadNames(inode, ByteString.EMPTY);
     synchronized (lock) {
-      if (names != null
-          && names.isEmpty()
+      if (first != null
+          && first.names().isEmpty()
           && inode.sequence == sequence
           && feed.validity(inode.number(), position) == Inode.CURRENT) {
         inode.directory().scanned(ByteString.EMPTY, null);
@@ -169,12 +169,12 @@ final class Loader {
   /**
    * Skips pages in which every name has an uncommitted removal. Null if a response was discarded.
    */
-  @Nullable List<DirectoryName> loadNames(Inode inode, ByteString after) {
+  @Nullable NamePage loadNames(Inode inode, ByteString after) {
     Page page = loadPage(inode, after);
-    while (page != null && page.names().isEmpty() && page.last() != null) {
+    while (page != null && page.cached().names().isEmpty() && page.last() != null) {
       page = loadPage(inode, page.last());
     }
-    return page == null ? null : page.names();
+    return page == null ? null : page.cached();
   }
 
   void loadParent(Inode inode) {

@@ -414,6 +414,7 @@ public final class MetadataCache {
   /** Makes a name refer to an inode, or removes it if that is null, by a change in the journal. */
   public void setName(Inode parent, ByteString name, @Nullable Inode target, long sequence) {
     entries.putName(parent, nameOf(name, target), sequence);
+    entries.countAdditions(parent.number(), target == null ? 0 : 1);
     if (target != null && target.isDirectory()) {
       target.directory().parent = parent.number();
     }
@@ -424,11 +425,22 @@ public final class MetadataCache {
     inode.sequence = Math.max(inode.sequence, sequence);
   }
 
-  /**
-   * The next names of a directory, in byte order; empty only at its end. May block, and must be
-   * called without the lock.
-   */
-  public List<DirectoryName> list(long number, ByteString after) {
+  /** The names of a directory. Must be read without the lock. */
+  public Listing.Source names(long directory) {
+    return new Listing.Source() {
+      @Override
+      public NamePage list(ByteString after) {
+        return page(directory, after);
+      }
+
+      @Override
+      public long additions() {
+        return entries.additions(directory);
+      }
+    };
+  }
+
+  private NamePage page(long number, ByteString after) {
     while (true) {
       Inode inode =
           run(() -> {
@@ -437,8 +449,8 @@ public final class MetadataCache {
             return found;
           });
       try {
-        List<DirectoryName> known = listIfKnown(inode, after);
-        List<DirectoryName> names = known != null ? known : loader.loadNames(inode, after);
+        NamePage known = listIfKnown(inode, after);
+        NamePage names = known != null ? known : loader.loadNames(inode, after);
         if (names != null) {
           return names;
         }
@@ -448,12 +460,14 @@ public final class MetadataCache {
     }
   }
 
-  private synchronized @Nullable List<DirectoryName> listIfKnown(Inode inode, ByteString after) {
-    List<DirectoryName> names =
-        inode.isRemoved() ? List.of() : inode.directory().listIfKnown(after, Loader.PAGE_NAMES);
+  private synchronized @Nullable NamePage listIfKnown(Inode inode, ByteString after) {
+    NamePage page =
+        inode.isRemoved() ? NamePage.END : inode.directory().listIfKnown(after, Loader.PAGE_NAMES);
     boolean lacksTypes =
-        feed.position() > 0 && names != null && names.stream().anyMatch(each -> each.mode() == 0);
-    return lacksTypes ? null : names;
+        feed.position() > 0
+            && page != null
+            && page.names().stream().anyMatch(each -> each.mode() == 0);
+    return lacksTypes ? null : page;
   }
 
   /** A miss whose loader needs an inode to stay cached. */

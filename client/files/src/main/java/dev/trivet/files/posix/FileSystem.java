@@ -3,6 +3,7 @@ package dev.trivet.files.posix;
 import com.google.protobuf.ByteString;
 import dev.trivet.errors.Errno;
 import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.proto.files.Allocate;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.CopyRange;
@@ -14,7 +15,6 @@ import dev.trivet.proto.files.SetAttributes;
 import dev.trivet.proto.files.SetXattr;
 import dev.trivet.xattr.Xattrs;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -73,8 +73,8 @@ public interface FileSystem {
     throw new ErrnoException(Errno.EINVAL);
   }
 
-  /** The next names of a directory, in byte order; empty only at its end. */
-  List<DirectoryName> list(long directory, ByteString after);
+  /** The names of a directory, for a {@link Listing}. */
+  Listing.Source names(long directory);
 
   /** The root is its own parent. */
   long parent(long directory);

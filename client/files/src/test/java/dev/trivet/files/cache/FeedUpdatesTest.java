@@ -89,7 +89,9 @@ final class FeedUpdatesTest {
   }
 
   private List<ByteString> names() {
-    return cache.list(DIRECTORY, ByteString.EMPTY).stream().map(DirectoryName::name).toList();
+    return cache.names(DIRECTORY).list(ByteString.EMPTY).names().stream()
+        .map(DirectoryName::name)
+        .toList();
   }
 
   private static VolumeChange.Builder changeOf(long inode) {

@@ -119,12 +119,12 @@ final class DirectoryRequests {
       if (isExclusive) {
         boolean fits =
             RETAINED_BYTES.get() < MAX_EXCLUSIVE_BYTES
-                && stream.get(MAX_EXCLUSIVE_NAMES, after -> files.list(directory, after)) == null;
+                && stream.get(MAX_EXCLUSIVE_NAMES, files.names(directory)) == null;
         return fits ? ANY_CONTENT : null;
       }
       Hasher digest = Hashing.sha256().newHasher().putLong(files.parent(directory));
       for (int number = 0; number <= KernelListings.MAX_NAMES; number++) {
-        DirectoryName listed = stream.get(number, after -> files.list(directory, after));
+        DirectoryName listed = stream.get(number, files.names(directory));
         if (listed == null) {
           return digest.hash();
         }
@@ -243,7 +243,7 @@ final class DirectoryRequests {
     DirectoryName listed =
         position < FIRST_NAME
             ? dot(files, directory, position)
-            : stream.get(position - FIRST_NAME, after -> files.list(directory, after));
+            : stream.get(position - FIRST_NAME, files.names(directory));
     if (listed == null
         || FuseReplies.nameBytes(listed.name().size(), withEntry) > reply.remaining()) {
       return false;

@@ -2,6 +2,7 @@ package dev.trivet.mount.requests;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.proto.resume.OpenDirectory;
 import java.util.List;
 import java.util.Map;
@@ -9,7 +10,6 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +43,9 @@ public final class DirectoryStream {
 
   /** By the number of their first name. */
   private final NavigableMap<Long, Page> pages = new TreeMap<>();
+
+  /** Continues after the last page; null until it is needed. */
+  private @Nullable Listing listing;
 
   /** The pages from this number on have their names. */
   private long retainedFrom;
@@ -86,19 +89,17 @@ public final class DirectoryStream {
                 .toList());
   }
 
-  /**
-   * The name with the given number, or null after the last one. May block.
-   *
-   * @param source returns the directory's next names after a given one
-   */
-  public @Nullable DirectoryName get(
-      long number, Function<ByteString, List<DirectoryName>> source) {
+  /** The name with the given number, or null after the last one. May block. */
+  public @Nullable DirectoryName get(long number, Listing.Source source) {
+    if (listing != null) {
+      listing = listing.keepAhead(source);
+    }
     while (true) {
       Map.Entry<Long, Page> floor = pages.floorEntry(number);
       if (floor == null) {
         // A restored stream has later pages, whose numbers may no longer fit.
         rewind();
-        if (!add(0, source.apply(ByteString.EMPTY))) {
+        if (!add(0, next(ByteString.EMPTY, source))) {
           return null;
         }
         continue;
@@ -106,7 +107,7 @@ public final class DirectoryStream {
       Page page = floor.getValue();
       long index = number - floor.getKey();
       if (index >= page.count) {
-        if (!add(floor.getKey() + page.count, source.apply(page.last))) {
+        if (!add(floor.getKey() + page.count, next(page.last, source))) {
           return null;
         }
       } else if (page.names != null) {
@@ -115,6 +116,12 @@ public final class DirectoryStream {
         dropFrom(floor.getKey());
       }
     }
+  }
+
+  private List<DirectoryName> next(ByteString after, Listing.Source source) {
+    Listing.Batch batch = (listing == null ? new Listing(after) : listing).next(source);
+    listing = batch.rest();
+    return batch.names();
   }
 
   private boolean add(long first, List<DirectoryName> names) {
@@ -138,6 +145,7 @@ public final class DirectoryStream {
     Map<Long, Page> dropped = pages.tailMap(number, true);
     dropped.values().forEach(this::release);
     dropped.clear();
+    listing = null;
     retainedFrom = Math.min(retainedFrom, number);
   }
 

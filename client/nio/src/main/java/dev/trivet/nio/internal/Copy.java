@@ -9,6 +9,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.nio.internal.vfs.OpenMode;
 import dev.trivet.posix.Modes;
 import dev.trivet.proto.files.Attributes;
@@ -56,7 +57,10 @@ final class Copy {
     from.volume.requireWritable();
     Attributes file = from.inodes.existing(source.toString(), false);
     if (Modes.isDirectory(file)
-        && !from.inodes.list(source.toString(), file.getInode(), ByteString.EMPTY).isEmpty()) {
+        && !from.inodes
+            .list(source.toString(), file.getInode(), new Listing(ByteString.EMPTY))
+            .names()
+            .isEmpty()) {
       throw new DirectoryNotEmptyException(source.toString());
     }
     List<CopyOption> all = new ArrayList<>(options);

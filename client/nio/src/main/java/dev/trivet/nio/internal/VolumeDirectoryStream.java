@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists a directory in the order of its names' bytes, one page at a time. */
 final class VolumeDirectoryStream implements DirectoryStream<Path> {
+  /** Looking for additions after each name would cost a thread switch. */
+  private static final int NAMES_BETWEEN_CHECKS = 32;
+
   private final VolumePath path;
   private final long directory;
   private final DirectoryStream.Filter<? super Path> filter;
@@ -44,8 +48,9 @@ final class VolumeDirectoryStream implements DirectoryStream<Path> {
 
   /** After a failure, such as a timeout, the iteration can continue. */
   private final class Entries implements Iterator<Path> {
+    private Listing listing = new Listing(ByteString.EMPTY);
     private Iterator<DirectoryName> page = Collections.emptyIterator();
-    private ByteString last = ByteString.EMPTY;
+    private long count;
     private @Nullable Path upcoming;
     private boolean isAtEnd;
 
@@ -71,8 +76,10 @@ final class VolumeDirectoryStream implements DirectoryStream<Path> {
     private @Nullable Path find() {
       try {
         while (!isClosed && (page.hasNext() || turnPage())) {
-          last = page.next().name();
-          Path entry = path.resolve(NameCodec.decode(last));
+          if (++count % NAMES_BETWEEN_CHECKS == 0 && !listing.hasEnd()) {
+            listing = path.getFileSystem().inodes.keepAhead(path.toString(), directory, listing);
+          }
+          Path entry = path.resolve(NameCodec.decode(page.next().name()));
           if (filter.accept(entry)) {
             return entry;
           }
@@ -84,7 +91,9 @@ final class VolumeDirectoryStream implements DirectoryStream<Path> {
     }
 
     private boolean turnPage() throws IOException {
-      page = path.getFileSystem().inodes.list(path.toString(), directory, last).iterator();
+      Listing.Batch batch = path.getFileSystem().inodes.list(path.toString(), directory, listing);
+      listing = batch.rest();
+      page = batch.names().iterator();
       return page.hasNext();
     }
   }

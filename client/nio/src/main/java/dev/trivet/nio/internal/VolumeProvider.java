@@ -162,7 +162,10 @@ public final class VolumeProvider extends FileSystemProvider {
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
     return VolumeChannel.open(
-        VolumePath.of(path), new OpenMode(options), PosixView.initialMode(0666, attributes), true);
+        VolumePath.of(path),
+        new OpenMode(options),
+        PosixView.initialMode(InitialModes.ofFile(options), attributes),
+        true);
   }
 
   @Override
@@ -210,7 +213,9 @@ public final class VolumeProvider extends FileSystemProvider {
       throw new FileAlreadyExistsException(directory.toString());
     }
     files.names.make(
-        directory.toString(), Modes.DIRECTORY | PosixView.initialMode(0777, attributes), 0);
+        directory.toString(),
+        Modes.DIRECTORY | PosixView.initialMode(InitialModes.ofDirectory(), attributes),
+        0);
   }
 
   @Override

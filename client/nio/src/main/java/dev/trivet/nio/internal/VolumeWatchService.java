@@ -10,6 +10,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.nio.internal.vfs.NameCodec;
 import dev.trivet.nio.internal.vfs.Watches;
 import java.io.IOException;
@@ -111,16 +112,17 @@ final class VolumeWatchService implements WatchService {
   }
 
   private void list(Key key) throws IOException {
-    ByteString after = ByteString.EMPTY;
+    Listing listing = new Listing(ByteString.EMPTY);
     while (true) {
-      List<DirectoryName> page = fileSystem.inodes.list(key.path.toString(), key.directory, after);
+      Listing.Batch batch = fileSystem.inodes.list(key.path.toString(), key.directory, listing);
+      listing = batch.rest();
+      List<DirectoryName> page = batch.names();
       if (page.isEmpty()) {
         return;
       }
       watches.listed(key, page);
       fileSystem.inodes.recall(
           key.path.toString(), page.stream().map(DirectoryName::inode).toList());
-      after = page.getLast().name();
     }
   }
 
@@ -171,9 +173,11 @@ final class VolumeWatchService implements WatchService {
     final long directory;
     volatile Set<WatchEvent.Kind<?>> kinds = Set.of();
 
-    @GuardedBy("this") private final List<Event<?>> events = new ArrayList<>();
+    @GuardedBy("this")
+    private final List<Event<?>> events = new ArrayList<>();
 
-    @GuardedBy("this") private boolean isSignalled;
+    @GuardedBy("this")
+    private boolean isSignalled;
 
     Key(VolumePath path, long directory) {
       this.path = path;
@@ -194,7 +198,8 @@ final class VolumeWatchService implements WatchService {
     }
 
     /** Counts an event that repeats the last one of its name. */
-    @GuardedBy("this") private void add(WatchEvent.Kind<?> kind, @Nullable Path name) {
+    @GuardedBy("this")
+    private void add(WatchEvent.Kind<?> kind, @Nullable Path name) {
       int last = events.size() - 1;
       while (last >= 0 && !Objects.equals(events.get(last).name(), name)) {
         last--;

@@ -3,7 +3,7 @@ package dev.trivet.nio.internal.vfs;
 import com.google.protobuf.ByteString;
 import dev.trivet.client.internal.session.SessionCalls;
 import dev.trivet.errors.Errno;
-import dev.trivet.files.cache.DirectoryName;
+import dev.trivet.files.cache.Listing;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.Privileges;
 import dev.trivet.posix.Modes;
@@ -85,13 +85,21 @@ public final class Inodes {
     }
   }
 
-  /** The next names of a directory, in byte order. Empty at its end, or if it was removed. */
-  public List<DirectoryName> list(String path, long directory, ByteString after)
-      throws IOException {
+  /** The next names of a directory; none if it was removed. */
+  public Listing.Batch list(String path, long directory, Listing listing) throws IOException {
     try {
-      return volume.query(path, (session, files) -> files.list(directory, after));
+      return volume.query(path, (session, files) -> listing.next(files.names(directory)));
     } catch (NoSuchFileException e) {
-      return List.of();
+      return new Listing.Batch(List.of(), listing);
+    }
+  }
+
+  /** See {@link Listing#keepAhead}. */
+  public Listing keepAhead(String path, long directory, Listing listing) throws IOException {
+    try {
+      return volume.query(path, (session, files) -> listing.keepAhead(files.names(directory)));
+    } catch (NoSuchFileException e) {
+      return listing;
     }
   }
 
