@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.trivet.api.ApiCluster;
+import dev.trivet.cli.kv.TxnText;
+import dev.trivet.client.TrivetClient;
+import dev.trivet.local.TestClients;
+import dev.trivet.proto.etcd.KeyValue;
+import dev.trivet.testing.Seeds;
+import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -53,6 +60,61 @@ final class EtcdctlIT {
 
     assertThat(follower.runWithInput(transaction, "txn")).isEqualTo("SUCCESS\n\nOK\n\nctl/t\n2\n");
     assertThat(other.runWithInput(transaction, "txn")).isEqualTo("FAILURE\n\nctl/t\n2\n");
+  }
+
+  @Test
+  void trivetsTxnStoresTheBytesThatEtcdctlStores() throws Exception {
+    long seed = Seeds.first();
+    Random random = new Random(seed);
+    StringBuilder puts = new StringBuilder("\n");
+    for (int i = 0; i < 120; i++) {
+      puts.append(
+          "put ctl/text/%03d %s%s\n".formatted(i, word(random), pick(random, "", "\r", " ")));
+    }
+    String transaction = puts + "\n\n";
+
+    leader.runWithInput(transaction, "txn");
+
+    try (TrivetClient client =
+        TestClients.connect(List.of(cluster.leader().self.clientAddress()))) {
+      assertThat(TxnText.parse(transaction).getSuccessList())
+          .as("seed %d", seed)
+          .extracting(operation -> operation.getRequestPut().getValue())
+          .isEqualTo(
+              client.keys().prefix("ctl/text/", 200).getKvsList().stream()
+                  .map(KeyValue::getValue)
+                  .toList());
+    }
+  }
+
+  /** Never in single quotes, which etcdctl 3.4 cuts at the wrong place. */
+  private static String word(Random random) {
+    boolean isQuoted = random.nextBoolean();
+    StringBuilder word = new StringBuilder(pick(random, "a", "{", "é", "`", "#"));
+    for (int i = random.nextInt(8); i > 0; i--) {
+      word.append(pick(random, "", "b", "'", "=", "--", "€", "😀", "\u00a0", "\u2028", "\013"));
+      word.append(
+          isQuoted
+              ? pick(
+                  random,
+                  " ",
+                  "\t",
+                  "\r",
+                  "\\\"",
+                  "\\\\",
+                  "\\a\\b\\f",
+                  "\\n\\r\\t\\v",
+                  "\\x%02x".formatted(random.nextInt(256)),
+                  "\\%03o".formatted(random.nextInt(256)),
+                  "\\u%04X".formatted(random.nextInt(0xd800)),
+                  "\\U%08x".formatted(0x10000 + random.nextInt(0x100000)))
+              : pick(random, "", "\"", "\\", "\\n", ":1}"));
+    }
+    return isQuoted ? "\"" + word + "\"" : word.toString();
+  }
+
+  private static String pick(Random random, String... choices) {
+    return choices[random.nextInt(choices.length)];
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.trivet.cli.kv;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import dev.trivet.cli.options.ClientCall;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
@@ -11,6 +12,7 @@ import dev.trivet.proto.etcd.ResponseOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -77,7 +79,14 @@ public final class TxnCommand extends ClientCall {
       throw ErrorCode.REQUEST_TOO_LARGE.exception(
           "the transaction is over " + LARGEST_BYTES + " bytes");
     }
-    String text = TextInput.decode(read);
+    String text;
+    try {
+      text = TextInput.decode(read);
+    } catch (CharacterCodingException e) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception("the transaction is not UTF-8 text", e),
+          "save it as UTF-8, and write other bytes in double quotes, as in \"\\xe9\"");
+    }
     if (!isJson) {
       return TxnText.parse(text);
     }

@@ -1,17 +1,12 @@
 package dev.trivet.cli.kv;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
-import dev.trivet.cli.options.KeyOptions;
 import dev.trivet.cli.options.LeaseIds;
 import dev.trivet.client.Compares;
-import dev.trivet.client.Operations;
-import dev.trivet.client.Query;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.Compare;
-import dev.trivet.proto.etcd.DeleteRangeRequest;
-import dev.trivet.proto.etcd.PutRequest;
-import dev.trivet.proto.etcd.RequestOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,14 +19,19 @@ import java.util.regex.Pattern;
  */
 public final class TxnText {
   private static final Pattern COMPARE =
-      Pattern.compile("\\s*(\\w+)\\s*\\(\\s*(.+?)\\s*\\)\\s*(!=|=|<|>)\\s*(.+?)\\s*");
+      Pattern.compile(
+          "\\s*(\\w+)\\s*\\(\\s*(" + Words.QUOTED + "|`[^`]*`|.+?)\\s*\\)\\s*(!=|=|<|>)\\s*(.+)",
+          Pattern.DOTALL);
+
+  /** As in etcdctl, only a line feed ends a line, and all white space at its ends is dropped. */
+  private static final Splitter LINES = Splitter.on('\n').trimResults();
 
   private TxnText() {}
 
   public static TxnRequest parse(String text) {
     List<List<String>> parts = new ArrayList<>(List.of(new ArrayList<>()));
-    for (String line : text.lines().toList()) {
-      if (line.isBlank()) {
+    for (String line : LINES.split(text)) {
+      if (line.isEmpty()) {
         parts.add(new ArrayList<>());
       } else {
         parts.getLast().add(line);
@@ -53,8 +53,8 @@ public final class TxnText {
   static TxnRequest of(List<String> compares, List<String> operations, List<String> others) {
     return TxnRequest.newBuilder()
         .addAllCompare(compares.stream().map(TxnText::compare).toList())
-        .addAllSuccess(operations.stream().map(TxnText::operation).toList())
-        .addAllFailure(others.stream().map(TxnText::operation).toList())
+        .addAllSuccess(operations.stream().map(OperationText::parse).toList())
+        .addAllFailure(others.stream().map(OperationText::parse).toList())
         .build();
   }
 
@@ -63,16 +63,17 @@ public final class TxnText {
     if (!matcher.matches()) {
       throw wrong(text, "expected a comparison like mod(\"KEY\") = \"5\"");
     }
-    ByteString key = bytes(Words.one(matcher.group(2)));
+    ByteString key = operand(matcher.group(2));
     String sign = matcher.group(3);
-    String value = Words.one(matcher.group(4));
+    ByteString operand = operand(matcher.group(4).strip());
+    String value = operand.toStringUtf8();
     return switch (matcher.group(1)) {
-      case "mod", "mod_revision" -> is(Compares.modRevision(key), sign, number(text, value));
+      case "mod", "m", "mod_revision" -> is(Compares.modRevision(key), sign, number(text, value));
       case "create", "c", "create_revision" ->
           is(Compares.createRevision(key), sign, number(text, value));
       case "version", "ver" -> is(Compares.version(key), sign, number(text, value));
       case "lease" -> is(Compares.lease(key), sign, LeaseIds.parse(value));
-      case "value", "val" -> is(Compares.value(key), sign, bytes(value));
+      case "value", "val" -> is(Compares.value(key), sign, operand);
       default -> throw wrong(text, "expected mod, create, version, lease or value");
     };
   }
@@ -86,77 +87,22 @@ public final class TxnText {
     };
   }
 
-  private static RequestOp operation(String text) {
-    List<String> words = Words.of(text);
-    List<String> plain = words.stream().filter(word -> !word.startsWith("--")).toList();
-    List<String> flags = words.stream().filter(word -> word.startsWith("--")).toList();
-    boolean isPrefix = flags.contains("--prefix");
-    boolean isFromKey = flags.contains("--from-key");
-    if (plain.size() < 2 || plain.size() > 3) {
-      throw wrong(text, "expected put KEY VALUE, get KEY [END] or del KEY [END]");
-    }
-    String key = plain.get(1);
-    String end = plain.size() == 3 ? plain.get(2) : "";
-    return switch (plain.getFirst()) {
-      case "put" -> put(text, plain, flags);
-      case "get" -> {
-        requireKnown(text, flags, List.of("--prefix", "--from-key"));
-        KeyOptions keys = KeyOptions.of(key, end, isPrefix, isFromKey);
-        yield Operations.get(
-            keys.isOneKey() ? Query.key(keys.first()) : Query.range(keys.first(), keys.end()));
-      }
-      case "del", "delete" -> {
-        requireKnown(text, flags, List.of("--prefix", "--from-key", "--prev-kv"));
-        KeyOptions keys = KeyOptions.of(key, end, isPrefix, isFromKey);
-        yield Operations.delete(
-            DeleteRangeRequest.newBuilder()
-                .setKey(keys.first())
-                .setRangeEnd(keys.end())
-                .setPrevKv(flags.contains("--prev-kv"))
-                .build());
-      }
-      default -> throw wrong(text, "expected put, get or del");
-    };
+  /** Only in a comparison does etcdctl take backticks for quotes. */
+  private static ByteString operand(String text) {
+    return text.matches("`[^`]*`")
+        ? ByteString.copyFromUtf8(text.substring(1, text.length() - 1))
+        : Words.one(text).bytes();
   }
 
-  private static RequestOp put(String text, List<String> plain, List<String> flags) {
-    if (plain.size() != 3) {
-      throw wrong(text, "put needs KEY and VALUE");
-    }
-    PutRequest.Builder put =
-        PutRequest.newBuilder().setKey(bytes(plain.get(1))).setValue(bytes(plain.get(2)));
-    for (String flag : flags) {
-      if (flag.startsWith("--lease=")) {
-        put.setLease(LeaseIds.parse(flag.substring("--lease=".length())));
-      } else if (flag.equals("--prev-kv")) {
-        put.setPrevKv(true);
-      } else {
-        throw wrong(text, "put accepts --lease=ID and --prev-kv");
-      }
-    }
-    return Operations.put(put.build());
-  }
-
-  private static void requireKnown(String text, List<String> flags, List<String> known) {
-    if (!known.containsAll(flags)) {
-      throw wrong(text, "the accepted options are " + String.join(", ", known));
-    }
-  }
-
-  private static long number(String text, String value) {
+  static long number(String text, String value) {
     try {
       return Long.parseLong(value);
-    } catch (NumberFormatException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception(
-          "'" + text + "' must be compared with a number, got '" + value + "'", e);
+    } catch (NumberFormatException _) {
+      throw wrong(text, "expected a number, got '" + value + "'");
     }
   }
 
-  private static TrivetException wrong(String text, String allowed) {
+  static TrivetException wrong(String text, String allowed) {
     return ErrorCode.INVALID_ARGUMENT.exception("'" + text + "' cannot be read: " + allowed);
-  }
-
-  private static ByteString bytes(String text) {
-    return ByteString.copyFromUtf8(text);
   }
 }
