@@ -193,6 +193,9 @@ public final class Cli {
     String output = environment.get("TRIVET_OUTPUT");
     try {
       var _ = Settings.apply(commandLine, arguments, environment);
+      if (isServe(arguments)) {
+        Settings.requireTextInArgumentFiles(arguments);
+      }
     } catch (TrivetException e) {
       return Errors.tell(commandLine.getErr(), e, arguments, output);
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.client.SmallNode;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -45,6 +46,36 @@ final class SettingsTest {
     assertThat(use.run(Map.of(), "get", "k", "--config", write("get.limit = -1").toString()))
         .isEqualTo(2);
     assertThat(use.errors()).contains("limit is -1; it must be at least 0");
+  }
+
+  @Test
+  void aPathThatWouldNameAnotherDirectoryIsRejectedWithTheCause() throws IOException {
+    Map<String, String> causes =
+        Map.of(
+            "\"/mnt/disk\"", "quotation marks",
+            "/mnt/disk  # nightly", "a comment",
+            "~/backups", "only a shell expands",
+            "$HOME/backups", "only a shell expands",
+            "/mnt/disk\u00a0", "invisible");
+
+    for (Map.Entry<String, String> each : causes.entrySet()) {
+      Path file = write("repo = " + each.getKey());
+      assertThat(use.run(Map.of(), "backup", "ls", "--config=" + file)).isEqualTo(2);
+      assertThat(use.errors())
+          .anyMatch(line -> line.contains(each.getValue()) && line.contains(each.getKey()));
+    }
+    assertThat(use.run(Map.of("TRIVET_CACERT", "'ca.pem'"), "get", "k")).isEqualTo(2);
+    assertThat(use.errors()).anyMatch(line -> line.contains("TRIVET_CACERT) has quotation marks"));
+    assertThat(use.run(Map.of(), "backup", "ls", "--repo=~/backups")).isEqualTo(2);
+    assertThat(use.errors()).anyMatch(line -> line.contains("--repo begins with ~"));
+  }
+
+  @Test
+  void anArgumentFileInAnotherEncodingIsRejected() throws IOException {
+    Path file = Files.writeString(write(""), "--data données", StandardCharsets.ISO_8859_1);
+
+    assertThat(use.run(Map.of(), "serve", "@" + file)).isEqualTo(2);
+    assertThat(use.errors().getFirst()).contains("not UTF-8");
   }
 
   @Test

@@ -68,6 +68,8 @@ final class CredentialsText {
     CredentialsText found = new CredentialsText();
     if (text.matches("(?s)(\\[\\s*)?\\{.*")) {
       found.addJson(text);
+    } else if (lines.stream().anyMatch(line -> line.matches("(\\[\\s*)?\\{\\s*(\".*)?"))) {
+      throw invalid("has text before its JSON, such as a comment or a Markdown fence; remove that");
     } else if (!lines.isEmpty()) {
       found.addTable(lines);
       lines.forEach(found::addAssignment);

@@ -1,6 +1,11 @@
 package dev.trivet.cli.settings;
 
+import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.FileErrors;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +83,7 @@ public final class Settings implements IDefaultValueProvider {
     CommandLine.IExecutionStrategy strategy = commandLine.getExecutionStrategy();
     commandLine.setExecutionStrategy(parsed -> {
       raiseFlags(parsed);
+      requireNoTilde(parsed);
       return strategy.execute(parsed);
     });
     return settings;
@@ -96,6 +102,20 @@ public final class Settings implements IDefaultValueProvider {
                 .anyMatch(name -> given.stream().anyMatch(word -> word.startsWith(name + "=")));
         if (option.typeInfo().isBoolean() && option.arity().max() == 0 && !hasValue) {
           option.setValue(true);
+        }
+      }
+    }
+  }
+
+  /** The parser would replace the bytes of an {@code @FILE} that are not UTF-8. */
+  public static void requireTextInArgumentFiles(String[] arguments) {
+    for (String argument : arguments) {
+      if (argument.startsWith("@") && Files.isRegularFile(Path.of(argument.substring(1)))) {
+        try {
+          var _ = TextInput.read(Path.of(argument.substring(1)));
+        } catch (IOException e) {
+          throw ErrorCode.INVALID_ARGUMENT.exception(
+              "cannot read the arguments in " + argument + ": " + FileErrors.reason(e), e);
         }
       }
     }
@@ -159,7 +179,34 @@ public final class Settings implements IDefaultValueProvider {
           "%s and %s are the same setting but have different values"
               .formatted(found.getFirst().name(), found.getLast().name()));
     }
-    return found.isEmpty() ? null : found.getFirst().value();
+    if (found.isEmpty()) {
+      return null;
+    }
+    Setting setting = found.getFirst();
+    if (PathValues.isPath(option)) {
+      PathValues.problem(setting.value())
+          .ifPresent(problem -> {
+            throw new CommandLine.ParameterException(
+                option.command().commandLine(),
+                "the path '%s' of %s (%s) %s"
+                    .formatted(setting.value(), setting.name(), setting.origin(), problem));
+          });
+    }
+    return setting.value();
+  }
+
+  /** A shell does not expand the tilde in {@code --repo=~/backups}, nor does an argument file. */
+  private static void requireNoTilde(ParseResult parsed) {
+    for (OptionSpec option : parsed.matchedOptions()) {
+      if (PathValues.isPath(option)
+          && option.stringValues().stream().anyMatch(value -> value.startsWith("~"))) {
+        throw new CommandLine.ParameterException(
+            option.command().commandLine(),
+            "the path of %s begins with ~, which was not expanded; write the full path"
+                .formatted(option.longestName()));
+      }
+    }
+    parsed.subcommands().forEach(Settings::requireNoTilde);
   }
 
   /** The option's values under any of its names: from the environment, or else from the file. */

@@ -2,6 +2,7 @@ package dev.trivet.cli.settings;
 
 import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -78,8 +79,10 @@ record SettingsFile(String name, Map<String, String> values) {
     try {
       once.load(new StringReader(TextInput.read(file)));
     } catch (IOException | IllegalArgumentException e) {
+      String reason =
+          e instanceof IOException failure ? FileErrors.reason(failure) : e.getMessage();
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "cannot read the settings in " + file + ": " + e, e);
+          "cannot read the settings in " + file + ": " + reason, e);
     }
     return new SettingsFile(file.toString(), values);
   }

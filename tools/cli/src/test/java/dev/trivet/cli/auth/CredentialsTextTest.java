@@ -120,6 +120,15 @@ final class CredentialsTextTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"// Production\n", "```json\n"})
+  void textBeforeJsonIsNamedAsTheCause(String before) {
+    assertThatThrownBy(() ->
+            CredentialsText.parse(
+                before + "{\"accessKey\": \"app\", \"secretKey\": \"s3/cr+et=\"}"))
+        .hasMessageContaining("has text before its JSON");
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {"app\np4$s#w*rd(1", "{\"accessKey\": \"app\", \"secretKey\": \"p4$s#w*rd(1\"}"})
   void specialCharactersStayWhereNoProgramReplacesThem(String text) {
