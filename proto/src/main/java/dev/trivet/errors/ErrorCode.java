@@ -291,6 +291,15 @@ public enum ErrorCode {
       2,
       Effect.REJECTED,
       "make the request smaller; store large values as blobs"),
+  TOO_MANY_KEYS(
+      Status.Code.INVALID_ARGUMENT,
+      "the request covers too many keys",
+      "EntityTooLarge",
+      413,
+      Errno.EFBIG,
+      2,
+      Effect.REJECTED,
+      "divide the keys among several requests or leases"),
   RESPONSE_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED,
       "the answer would be too large",

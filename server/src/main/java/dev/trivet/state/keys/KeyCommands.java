@@ -51,6 +51,8 @@ public final class KeyCommands {
       // The previous values must fit into a response, and their size is only known at the end.
       KeyWriter writer = request.getPrevKv() ? KeyWriter.undoable(context) : new KeyWriter(context);
       if (!request.getPrevKv()) {
+        KeyLimits.requireDeletable(
+            context.rows(), KeyRange.of(request.getKey(), request.getRangeEnd()));
         // Nothing can fail from here on, and an undo log would be as large as the range.
         context.rows().releaseSavepoint();
       }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * All key changes of one command. They share one revision, which is assigned at the first change.
  *
- * <p>A command may delete any number of keys. They are then written in parts, and listeners only
- * learn that there were many. A command that may be undone keeps everything in memory until it
- * completes, so it is rejected if it gets too large.
+ * <p>A command may delete as many keys as {@link KeyLimits} allows. They are then written in parts,
+ * and listeners only learn that there were many. A command that may be undone keeps everything in
+ * memory until it completes, so it is rejected if it gets too large.
  */
 public final class KeyWriter {
   /**
@@ -40,6 +40,7 @@ public final class KeyWriter {
   private final EntryContext context;
   private final boolean isUndoable;
   private final long revisionBefore;
+  private final LeaseWeights leases;
 
   /** The events for listeners; fewer than {@link #changes} if they are too large. */
   private final List<Event> events = new ArrayList<>();
@@ -60,6 +61,7 @@ public final class KeyWriter {
     this.isUndoable = isUndoable;
     this.revisionBefore = context.get(Counter.REVISION);
     this.revision = revisionBefore;
+    this.leases = new LeaseWeights(context.rows());
   }
 
   /** For a command that may be undone: the caller has set a savepoint. */
@@ -103,11 +105,14 @@ public final class KeyWriter {
     if (before != null && request.getIgnoreLease()) {
       lease = before.lease();
     }
-    take();
+    // The last check precedes the first write, which takes this revision.
+    long next = revisionBefore + 1;
     KeyRow now =
         before == null
-            ? KeyRow.put(revision, revision, 1, lease, value)
-            : KeyRow.put(before.create(), revision, before.version() + 1, lease, value);
+            ? KeyRow.put(next, next, 1, lease, value)
+            : KeyRow.put(before.create(), next, before.version() + 1, lease, value);
+    leases.count(key, before, now);
+    take();
     context.rows().put(Table.CURRENT, key, now.bytes());
     hang(context, key, before == null ? 0 : before.lease(), lease);
     record(request.getKey(), key, now, before);
@@ -195,6 +200,7 @@ public final class KeyWriter {
 
   /** Completes the command and reports its changes to the other layers. */
   public void finish() {
+    leases.store();
     if (events.size() < changes) {
       context.tell(new Change.ManyKeysChanged(revision));
     } else if (changes > 0) {
@@ -231,6 +237,7 @@ public final class KeyWriter {
       }
     }
     KeyRow before = KeyRow.of(row);
+    leases.count(key, before, null);
     take();
     context.rows().delete(Table.CURRENT, key, row);
     hang(context, key, before.lease(), 0);

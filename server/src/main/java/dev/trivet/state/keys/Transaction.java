@@ -8,6 +8,7 @@ import dev.trivet.proto.etcd.ResponseOp;
 import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.etcd.TxnResponse;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.store.Rows;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,11 +28,13 @@ final class Transaction {
   private final List<RequestOp> taken = new ArrayList<>();
 
   private final KeyWriter writer;
+  private final Rows scanned;
   private int at;
   private long answerBytes;
 
   private Transaction(KeyWriter writer) {
     this.writer = writer;
+    this.scanned = KeyLimits.forTransaction(writer.context().rows());
   }
 
   static TxnResponse apply(EntryContext context, TxnRequest request) {
@@ -47,10 +50,7 @@ final class Transaction {
 
   private void judge(TxnRequest request) {
     boolean holds =
-        Compares.hold(
-            writer.context().rows(),
-            request.getCompareList(),
-            version -> writer.countFound(version, 1));
+        Compares.hold(scanned, request.getCompareList(), version -> writer.countFound(version, 1));
     path.add(holds);
     for (RequestOp operation : holds ? request.getSuccessList() : request.getFailureList()) {
       if (operation.hasRequestTxn()) {
@@ -97,8 +97,7 @@ final class Transaction {
           writer.countFound(writer.current(range.getKey().toByteArray()), 1);
         }
         response.setResponseRange(
-            KeyQueries.range(
-                writer.context().rows(), range, KeyCommands.MAX_ANSWER_BYTES - answerBytes));
+            KeyQueries.range(scanned, range, KeyCommands.MAX_ANSWER_BYTES - answerBytes));
       }
       case REQUEST_PUT ->
           response.setResponsePut(KeyCommands.put(writer, operation.getRequestPut()));

@@ -16,6 +16,7 @@ import dev.trivet.proto.log.OverdueLease;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
+import dev.trivet.state.keys.KeyLimits;
 import dev.trivet.state.keys.KeyWriter;
 import dev.trivet.store.Table;
 
@@ -97,9 +98,15 @@ public final class LeaseCommands {
           ErrorCode.NOT_LEADER,
           "term %d judged, the entry is of term %d".formatted(command.getTerm(), term));
     }
+    long weight = 0;
     for (OverdueLease overdue : command.getLeasesList()) {
       LeaseRecord lease = LeaseRows.find(context.rows(), overdue.getId());
       if (lease != null && lease.getGrant() == overdue.getGrant()) {
+        weight += lease.getKeyWeight();
+        if (weight > KeyLimits.MAX_WEIGHT && weight > lease.getKeyWeight()) {
+          // The leader lists the others again.
+          break;
+        }
         end(context, lease);
       }
     }

@@ -1,10 +1,12 @@
 package dev.trivet.state.volumes.layers;
 
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.store.Cursor;
+import dev.trivet.store.LimitedRows;
 import dev.trivet.store.Rows;
 import dev.trivet.store.Table;
 import java.util.Arrays;
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * before they release its reference, so that a copy can take one first.
  */
 public final class FileRows implements Rows {
+  /** Part of the log's format. */
+  private static final int MAX_SKIPPED_ROWS = 16_384;
+
   private final EntryContext context;
   private final Rows live;
 
@@ -48,12 +53,22 @@ public final class FileRows implements Rows {
 
   /**
    * Like {@link #of}, but in an unfinished clone a cursor throws {@code TOO_MANY_REQUESTS} instead
-   * of skipping any number of rows.
+   * of skipping any number of rows that the clone has deleted or that its origin has added since. A
+   * finished clone has none to skip, so the command only has to wait.
    */
   public static FileRows bounded(EntryContext context, VolumeRecord volume) {
     return volume.getSnapshots().getOriginVolumeId() == 0
         ? of(context, volume)
-        : over(context, new SavedRowLimit(context.rows()), volume);
+        : over(
+            context,
+            new LimitedRows(
+                context.rows(),
+                Table.SAVED_ROW::equals,
+                MAX_SKIPPED_ROWS,
+                () ->
+                    ErrorCode.TOO_MANY_REQUESTS.exception(
+                        "the clone is still copying its metadata")),
+            volume);
   }
 
   private static FileRows over(EntryContext context, Rows store, VolumeRecord volume) {
