@@ -19,6 +19,7 @@ import dev.trivet.state.volumes.MountUpdates;
 import dev.trivet.state.volumes.Mutations;
 import dev.trivet.state.volumes.SessionCommands;
 import dev.trivet.state.volumes.SnapshotCommands;
+import dev.trivet.state.volumes.SnapshotLimits;
 import dev.trivet.state.volumes.SnapshotName;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeCommands;
@@ -76,9 +77,20 @@ final class StorageCommands {
         if (update.hasRename()) {
           access.requireNewVolume();
         }
+        if (update.hasSnapshotLimit()) {
+          long factor = Integer.toUnsignedLong(update.getSnapshotLimit());
+          withVolume(
+              update.getName(),
+              volume ->
+                  access.requireLimit(
+                      volume, "snapshot limit", SnapshotLimits.factorOf(volume), factor));
+        }
         if (update.hasQuotaBytes()) {
           withVolume(
-              update.getName(), volume -> access.requireQuota(volume, update.getQuotaBytes()));
+              update.getName(),
+              volume ->
+                  access.requireLimit(
+                      volume, "quota", volume.getQuotaBytes(), update.getQuotaBytes()));
         }
       }
       case OPEN_SESSION -> {

@@ -8,6 +8,7 @@ import dev.trivet.proto.etcd.AuthRoleAddRequest;
 import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
+import dev.trivet.proto.files.SetXattr;
 import dev.trivet.proto.files.Unlink;
 import dev.trivet.proto.log.AddUser;
 import dev.trivet.proto.log.CloseSession;
@@ -44,6 +45,7 @@ import dev.trivet.store.Store;
 import dev.trivet.store.Table;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +54,8 @@ import org.junit.jupiter.api.Test;
 /** The rules around snapshots. Their content is the subject of {@code SnapshotModelTest}. */
 final class SnapshotCommandsTest {
   private static final long SESSION = 7;
+  private static final long FILE = 2;
+  private static final int FILE_BYTES = 30_000;
 
   private final Store store = new MemoryDisk().open();
   private final StateMachine machine = new StateMachine(store, _ -> true);
@@ -299,6 +303,101 @@ final class SnapshotCommandsTest {
     do {
       accept(Command.newBuilder().setExpireDue(ExpireDue.newBuilder().setLimit(1_000)));
     } while (read(VolumeQueries::hasSweepBacklog));
+  }
+
+  @Test
+  void snapshotsHoldAtMostThreeTimesTheQuotaButARescueIsPossible() {
+    mountWithQuota(FeatureLevel.VERSION_0_8);
+    for (String name : List.of("a", "b", "c")) {
+      accept(snapshot(name, "db"));
+      rewrite();
+    }
+
+    assertThat(apply(snapshot("d", "db")).getRefusal().getMessage()).contains("--snapshot-limit");
+    accept(open("db@now", 1));
+    accept(open("db@now", 2));
+    assertThat(code(open("db@now", 3))).isEqualTo("QUOTA_EXCEEDED");
+
+    accept(delete("a"));
+    advance(Duration.ZERO);
+    accept(snapshot("d", "db"));
+    rewrite();
+    assertThat(code(snapshot("e", "db"))).isEqualTo("QUOTA_EXCEEDED");
+    accept(update(UpdateVolume.newBuilder().setSnapshotLimit(4)));
+    accept(snapshot("e", "db"));
+  }
+
+  @Test
+  void extendedAttributesCountAgainstTheSnapshotLimit() {
+    mountWithQuota(FeatureLevel.VERSION_0_8);
+    accept(mutation(FileMachine.truncate(FILE, 0).toBuilder()));
+    for (int i = 0; i < 4; i++) {
+      SetXattr.Builder set =
+          SetXattr.newBuilder()
+              .setInode(FILE)
+              .setName(ByteString.copyFromUtf8("user.a"))
+              .setValue(ByteString.copyFromUtf8(Integer.toString(i).repeat(FILE_BYTES)));
+      accept(mutation(Operation.newBuilder().setSetXattr(set)));
+
+      assertThat(code(snapshot("s" + i, "db"))).isEqualTo(i < 3 ? "" : "QUOTA_EXCEEDED");
+    }
+  }
+
+  @Test
+  void atTheLimitAScheduleDropsItsOldestSnapshotsButNoManualOne() {
+    mountWithQuota(FeatureLevel.VERSION_0_8);
+    accept(snapshot("manual", "db"));
+    accept(schedule(24, 0, 0));
+
+    rewriteHourly(5);
+
+    assertThat(names("db"))
+        .containsExactly("manual", "hourly-2026-01-04-0229", "hourly-2026-01-04-0329");
+    assertThat(volume("db").getSnapshots().getDroppedEarlyMillis()).isPositive();
+  }
+
+  @Test
+  void aScheduleFromBeforeTheUpgradeIsLimitedOnlyOnceItIsChanged() {
+    mountWithQuota(FeatureLevel.VERSION_0_7);
+    accept(schedule(24, 0, 0));
+    accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_8).toBuilder());
+    accept(schedule(24, 0, 0));
+
+    rewriteHourly(5);
+    assertThat(names("db")).hasSize(5);
+
+    accept(schedule(23, 0, 0));
+    rewriteHourly(1);
+    assertThat(names("db")).hasSize(3);
+  }
+
+  /** With one file that nearly fills the quota. */
+  private void mountWithQuota(int level) {
+    accept(FeatureLevel.raiseTo(level).toBuilder());
+    advance(Duration.ZERO);
+    accept(quota(FILE_BYTES + 3_000));
+    accept(open("db", SESSION));
+    accept(makeFile("file"));
+    rewrite();
+  }
+
+  private void rewrite() {
+    byte[] content = new byte[FILE_BYTES];
+    Arrays.fill(content, (byte) index);
+    accept(mutation(FileMachine.write(FILE, List.of(FileMachine.inline(0, content))).toBuilder()));
+  }
+
+  private void rewriteHourly(int hours) {
+    for (int i = 0; i < hours; i++) {
+      rewrite();
+      accept(close());
+      advance(Duration.ofMinutes(59));
+      advance(Duration.ZERO);
+      for (int step = 0; step < 6; step++) {
+        advance(Duration.ofSeconds(10));
+      }
+      accept(open("db", SESSION));
+    }
   }
 
   private static Command.Builder create(String name, String from, long quotaBytes) {

@@ -37,6 +37,7 @@ public final class StateFindings {
         findings.add(unfinishedRestore());
       }
       findings.addAll(ofQuotas(rows, volumes, viewer));
+      findings.addAll(SnapshotFindings.of(volumes, viewer, nowMillis));
     }
     if (unusableAccessKeys > 0) {
       findings.add(unusableAccessKeys(unusableAccessKeys));

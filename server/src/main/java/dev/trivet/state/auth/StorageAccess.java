@@ -102,16 +102,20 @@ public final class StorageAccess {
   }
 
   /**
-   * Only a caller who could create a volume without a quota may raise one.
+   * Only a caller who could create a volume without a quota may raise its limits.
    *
-   * @param quotaBytes 0 for no limit
+   * @param wanted 0 for no limit
    */
-  public void requireQuota(VolumeRecord volume, long quotaBytes) {
+  public void requireLimit(VolumeRecord volume, String what, long present, long wanted) {
     // Without a sign, 0 minus one is the highest.
-    boolean isRaised = Long.compareUnsigned(quotaBytes - 1, volume.getQuotaBytes() - 1) > 0;
+    boolean isRaised = Long.compareUnsigned(wanted - 1, present - 1) > 0;
     require(
         !isRaised || mayCreateVolumes(),
-        "raise the quota of volume " + volume.getName() + remedy(StorageRoles.VOLUME_CREATOR));
+        "raise the "
+            + what
+            + " of volume "
+            + volume.getName()
+            + remedy(StorageRoles.VOLUME_CREATOR));
   }
 
   public boolean mayCreateBuckets() {

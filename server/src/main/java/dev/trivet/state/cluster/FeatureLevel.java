@@ -73,7 +73,7 @@ public final class FeatureLevel {
    * because no node proposes anything below that level.
    */
   public static int requiredBy(Command command) {
-    if (extendsCopies(command)) {
+    if (extendsCopies(command) || extendsLimits(command)) {
       return VERSION_0_8;
     }
     return extendsAccess(command) || extendsVolumes(command) || extendsRecords(command)
@@ -111,6 +111,12 @@ public final class FeatureLevel {
         || command.getUpdateVolume().hasSkipsBackups()
         || command.getObject().getUpdateBucket().hasSkipsBackups()
         || command.getWebhook().getProgress().getIsDelivered();
+  }
+
+  private static boolean extendsLimits(Command command) {
+    return command.getUpdateVolume().hasSnapshotLimit()
+        || command.getCreateAccessKey().getSettings().getMayDeleteVersions()
+        || command.getCreateAccessKey().getSettings().getMaySetRetention();
   }
 
   /** The error for a request that needs a higher level than the cluster has. */

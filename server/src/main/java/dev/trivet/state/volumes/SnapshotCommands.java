@@ -30,6 +30,8 @@ public final class SnapshotCommands {
   /** In one command. */
   public static final int MAX_VOLUMES = 64;
 
+  private static final String BEFORE_ROLLBACK = "before-rollback-";
+
   private final EntryContext context;
   private final Consumer<VolumeRecord> requireWrite;
 
@@ -70,6 +72,7 @@ public final class SnapshotCommands {
     for (String name : command.getVolumesList().stream().distinct().toList()) {
       VolumeRecord volume = writable(name);
       requireRoom(volume, command.getName());
+      SnapshotLimits.requireRoom(context.rows(), volume);
       volumes.add(volume);
     }
     Journals.requireClosed(context, volumes);
@@ -115,9 +118,10 @@ public final class SnapshotCommands {
     }
     Rollback.requireNone(volume);
     requireQuota(volume.getQuotaBytes(), target.getUsedBytes(), target.getInodeCount());
-    String replacedName = "before-rollback-" + (volume.getSnapshots().getGeneration() + 1);
+    String replacedName = BEFORE_ROLLBACK + (volume.getSnapshots().getGeneration() + 1);
     if (!command.getDiscard()) {
       requireRoom(volume, replacedName);
+      SnapshotLimits.requireRoom(context.rows(), volume, name -> name.startsWith(BEFORE_ROLLBACK));
     }
     Outcome inUse = SessionCommands.rejectInUse(context, volume, true);
     if (inUse != null) {

@@ -5,7 +5,9 @@ import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotPeriod;
 import dev.trivet.proto.volumes.SnapshotSchedule;
+import dev.trivet.proto.volumes.SnapshotState;
 import dev.trivet.proto.volumes.VolumeSnapshot;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.EntryContext;
 import dev.trivet.state.journals.Journals;
 import dev.trivet.state.leases.DueTable;
@@ -34,6 +36,9 @@ public final class SnapshotSchedules {
   private static final long HOUR_MILLIS = 3_600_000;
   private static final long DAY_MILLIS = 24 * HOUR_MILLIS;
   private static final long RETRY_MILLIS = 60_000;
+
+  /** Between two snapshots that are dropped for the {@link SnapshotLimits}. */
+  private static final long DROP_MILLIS = 10_000;
 
   /** The epoch was on a Thursday. */
   private static final long MONDAY_TO_EPOCH_MILLIS = 3 * DAY_MILLIS;
@@ -68,6 +73,13 @@ public final class SnapshotSchedules {
       runAt(context, volume, now + RETRY_MILLIS);
       return;
     }
+    long droppingUntil = volume.getSnapshots().getDroppingUntilMillis();
+    if (now < droppingUntil) {
+      boolean isUnfinished = SnapshotLimits.dropEarly(context, volumeId);
+      long next = isUnfinished ? Math.min(now + DROP_MILLIS, droppingUntil) : droppingUntil;
+      runAt(context, Snapshots.volume(context.rows(), volumeId), next);
+      return;
+    }
     if (!volume.getSnapshots().getHasRequestedFlush() && MountFlushes.request(context, volume)) {
       runAt(context, withRequestedFlush(volume, true), now + MountFlushes.WAIT_MILLIS);
       return;
@@ -86,6 +98,18 @@ public final class SnapshotSchedules {
           apply(context, volumeId, rule, existing);
         }
       }
+      maybeBeginDropping(context, volume);
+    }
+  }
+
+  /** After a run that has taken a snapshot, the schedule drops old ones until there is room. */
+  private static void maybeBeginDropping(EntryContext context, VolumeRecord before) {
+    VolumeRecord.Builder volume = Snapshots.volume(context.rows(), before.getId()).toBuilder();
+    SnapshotState.Builder state = volume.getSnapshotsBuilder();
+    if (state.getGeneration() != before.getSnapshots().getGeneration()
+        && SnapshotLimits.isExceededBySchedule(context.rows(), before.getId())) {
+      state.setDroppingUntilMillis(state.getNextScheduledMillis());
+      runAt(context, volume.build(), context.timeMillis() + DROP_MILLIS);
     }
   }
 
@@ -116,8 +140,12 @@ public final class SnapshotSchedules {
     if (rulesOf(schedule).stream().allMatch(rule -> rule.kept() == 0)) {
       stop(context, volume);
     } else {
-      runAt(
-          context, volume.toBuilder().setSnapshotSchedule(schedule).build(), context.timeMillis());
+      VolumeRecord.Builder changed = volume.toBuilder().setSnapshotSchedule(schedule);
+      if (!schedule.equals(volume.getSnapshotSchedule())
+          && FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_8) {
+        changed.getSnapshotsBuilder().setIsScheduleLimited(true).clearDroppingUntilMillis();
+      }
+      runAt(context, changed.build(), context.timeMillis());
     }
     return Outcome.newBuilder().setVolume(Snapshots.volume(context.rows(), volumeId)).build();
   }

@@ -69,6 +69,7 @@ final class Snapshots {
       return acquire(context, VolumeView.requireSnapshot(context.rows(), volume, existing));
     }
     Rollback.requireNone(volume);
+    SnapshotLimits.requireRoom(context.rows(), volume, String::isEmpty);
     Journals.requireClosed(context, List.of(volume));
     return acquire(
         context, take(context, volume.getId(), "", SnapshotPeriod.SNAPSHOT_PERIOD_MANUAL));

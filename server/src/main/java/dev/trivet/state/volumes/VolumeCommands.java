@@ -250,6 +250,10 @@ public final class VolumeCommands {
     if (command.hasSkipsBackups()) {
       changed.setSkipsBackups(command.getSkipsBackups());
     }
+    if (command.hasSnapshotLimit()) {
+      changed.setSnapshotLimit(command.getSnapshotLimit());
+      changed.getSnapshotsBuilder().setIsScheduleLimited(true).clearDroppedEarlyMillis();
+    }
     if (command.hasSpares()) {
       changed.setSpares(command.getSpares());
     }

@@ -198,6 +198,14 @@ public final class VolumeGarbageCollector {
     }
   }
 
+  /** Whether the saved rows of a deleted snapshot are waiting to be removed. */
+  static boolean isPruning(Rows rows, long volume) {
+    try (Cursor cursor =
+        rows.scan(Table.SWEEP, row(volume, SAVED_ROWS, 0), row(volume, GENERATIONS, -1))) {
+      return cursor.next();
+    }
+  }
+
   /** The generation of the last snapshot that can reach the slices under this number. */
   static long lastGenerationOf(Rows rows, long volume, long content) {
     byte[] job = rows.get(Table.SWEEP, row(volume, CONTENT, content));

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.proto.log.VolumeRecord;
+import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +60,25 @@ final class QuotaFindingsTest {
 
     assertThat(quotas.findings()).hasSize(10);
     assertThat(quotas.findings().getFirst().getText()).startsWith("Volume v49 ");
+  }
+
+  @Test
+  void snapshotsOverTheirLimitAndAnEarlyDropAreReported() {
+    VolumeRecord.Builder dropped = volume("dropped", 100, 0).toBuilder();
+    dropped.getSnapshotsBuilder().setDroppedEarlyMillis(1);
+    List<VolumeRecord> volumes =
+        List.of(
+            volume("below", 100, 0).toBuilder().setSnapshotBytes(300).build(),
+            volume("unlimited", 0, 0).toBuilder().setSnapshotBytes(301).build(),
+            volume("over", 100, 0).toBuilder().setSnapshotBytes(301).build(),
+            dropped.build());
+
+    assertThat(SnapshotFindings.of(volumes, Viewer.ROOT, 2))
+        .map(Finding::getSubject)
+        .containsExactly("volume over", "volume dropped");
+    assertThat(SnapshotFindings.of(volumes, Viewer.ANONYMOUS, Duration.ofDays(2).toMillis()))
+        .map(Finding::getText)
+        .containsExactly("The snapshots of a volume hold more than their limit");
   }
 
   private static VolumeRecord volume(String name, long quota, long used) {

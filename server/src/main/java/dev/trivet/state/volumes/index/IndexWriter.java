@@ -20,6 +20,7 @@ final class IndexWriter {
   private static final class VolumeDelta {
     final Map<ExtentId, ExtentDelta> extents = new TreeMap<>();
     SpaceTotals totals = SpaceTotals.ZERO;
+    long metadataBytes;
   }
 
   private static final class ExtentDelta {
@@ -34,6 +35,8 @@ final class IndexWriter {
 
   void change(IndexedRow before, IndexedRow now) {
     replace(before.savedKey(), now.savedKey());
+    countMetadata(-1, before);
+    countMetadata(1, now);
     if (!Objects.equals(before.slice(), now.slice())) {
       replace(before.sliceKey(), now.sliceKey());
       count(-1, before.slice());
@@ -53,8 +56,18 @@ final class IndexWriter {
       replace(before.candidateKey(), now.candidateKey());
       change.totals = change.totals.plus(-1, before.totals()).plus(1, now.totals());
     });
+    if (change.metadataBytes != 0) {
+      SavedMetadata.add(rows, volume, change.metadataBytes);
+    }
     if (!change.totals.equals(SpaceTotals.ZERO)) {
       SpaceTotals.of(rows, volume).plus(1, change.totals).store(rows, volume);
+    }
+  }
+
+  private void countMetadata(int sign, IndexedRow row) {
+    if (row.metadataBytes() != 0) {
+      VolumeDelta volume = volumes.computeIfAbsent(row.volume(), _ -> new VolumeDelta());
+      volume.metadataBytes += sign * row.metadataBytes();
     }
   }
 

@@ -150,6 +150,12 @@ public final class VolumeCommand {
               description = "The new limit, such as 500m or 10g; 0 means no limit.")
           @Nullable String quota,
       @Option(
+              names = "--snapshot-limit",
+              paramLabel = "N",
+              description =
+                  "Its snapshots may hold N times its quota, at first 3; 0 means no limit.")
+          @Nullable Integer snapshotLimit,
+      @Option(
               names = "--owner",
               paramLabel = "USER",
               description = "The new owner, or '' for none. Needs the root role.")
@@ -180,7 +186,12 @@ public final class VolumeCommand {
               names = "--dismiss-conflict",
               description = "Clear the verdict's finding that two mounts wrote a mapped file.")
           boolean dismissesConflict) {
+    if (snapshotLimit != null && snapshotLimit < 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--snapshot-limit must be at least 0, got " + snapshotLimit);
+    }
     if (quota == null
+        && snapshotLimit == null
         && owner == null
         && durability == null
         && isShared == null
@@ -189,13 +200,16 @@ public final class VolumeCommand {
         && isBackedUp == null
         && !dismissesConflict) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "nothing to change: give --quota, --owner, --durability, --shared, --sharing, --spares, --backup or --dismiss-conflict");
+          "nothing to change: give --quota, --snapshot-limit, --owner, --durability, --shared, --sharing, --spares, --backup or --dismiss-conflict");
     }
     UpdateVolume.Builder change =
         UpdateVolume.newBuilder().setName(name).setDismissConflict(dismissesConflict);
     change.setSharing(SharingModes.parse(sharing));
     if (quota != null) {
       change.setQuotaBytes(Quantities.size("--quota", quota, output::hint));
+    }
+    if (snapshotLimit != null) {
+      change.setSnapshotLimit(snapshotLimit);
     }
     if (durability != null) {
       change.setDurability(Durabilities.parse(durability));

@@ -102,6 +102,10 @@ final class VolumeOutput {
             .formatted(
                 volume.getSnapshots().getCount(),
                 SnapshotSchedules.format(volume.getSnapshotSchedule())));
+    if (volume.hasSnapshotLimit()) {
+      int limit = volume.getSnapshotLimit();
+      output.line("snapshot limit: " + (limit == 0 ? "none" : limit + " times the quota"));
+    }
     if (volume.hasMappedConflict()) {
       output.line(
           "conflict: two mounts wrote the mapped file with inode %s at %s"
