@@ -3,7 +3,6 @@ package dev.trivet.api.edge;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -27,13 +26,12 @@ public final class RequestMemory {
   /** A parser that needs no more does not wait behind larger ones. */
   private static final int FREE_PARSER_BYTES = 256 << 10;
 
-  private final long maxHeldBytes;
+  private final SharedBudget held;
   private final int maxParserBytes;
-  private final AtomicLong heldBytes = new AtomicLong();
   private final Semaphore parserBytes;
 
   RequestMemory(long maxHeldBytes, int maxParserBytes) {
-    this.maxHeldBytes = maxHeldBytes;
+    this.held = new SharedBudget(maxHeldBytes);
     this.maxParserBytes = maxParserBytes;
     this.parserBytes = new Semaphore(maxParserBytes, true);
   }
@@ -61,12 +59,19 @@ public final class RequestMemory {
     }
   }
 
+  /** For {@link Share#moveTo}. */
+  public SharedBudget.Account newAccount() {
+    return held.newAccount();
+  }
+
+  /** A share that counts as a connection of its own. */
   public Share newShare() {
     return new Share();
   }
 
   /** What one call holds. Once it is closed, it counts nothing. */
   public final class Share implements AutoCloseable {
+    private SharedBudget.Account account = held.newAccount();
     private long bytes;
     private boolean isClosed;
 
@@ -88,13 +93,22 @@ public final class RequestMemory {
       }
     }
 
+    /**
+     * Charges a connection with this share. Returns false, and empties it, if that has too much.
+     */
+    public synchronized boolean moveTo(SharedBudget.Account connection) {
+      long size = bytes;
+      resize(0);
+      account = connection;
+      return tryResize(size);
+    }
+
     private synchronized boolean tryResize(long wanted) {
       if (isClosed) {
         return true;
       }
       long more = Math.max(wanted, FREE_BYTES) - Math.max(bytes, FREE_BYTES);
-      if (more != 0 && heldBytes.addAndGet(more) > maxHeldBytes && more > 0) {
-        heldBytes.addAndGet(-more);
+      if (more != 0 && !account.tryAdd(more, 0)) {
         return false;
       }
       bytes = wanted;

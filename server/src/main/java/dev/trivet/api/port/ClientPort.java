@@ -258,10 +258,12 @@ public final class ClientPort implements AutoCloseable {
     builder.intercept(new UnreadableRequests());
     // gRPC calls the interceptor that was added last first.
     served.interceptors().reversed().forEach(builder::intercept);
+    UnreadableRequests.Shares shares = new UnreadableRequests.Shares();
     builder
         .addTransportFilter(responses)
+        .addTransportFilter(shares)
         .intercept(responses)
-        .intercept(new UnreadableRequests.Shares())
+        .intercept(shares)
         .intercept(new Bundle.Giver());
     if (otherwise != null) {
       builder.fallbackHandlerRegistry(otherwise);

@@ -1,14 +1,18 @@
 package dev.trivet.api.port;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import dev.trivet.api.edge.ProtobufOverhead;
 import dev.trivet.api.edge.RequestMemory;
+import dev.trivet.api.edge.SharedBudget;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.port.limits.InboundLimits;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import io.grpc.Attributes;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -19,6 +23,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
 import io.grpc.ServiceDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -175,7 +180,15 @@ final class UnreadableRequests implements ServerInterceptor {
    * Releases a request's share when a stream's service has handled it, or at the end of any other
    * call. It must come before every interceptor that may reject a call, to see all messages.
    */
-  static final class Shares implements ServerInterceptor {
+  static final class Shares extends ServerTransportFilter implements ServerInterceptor {
+    private static final Attributes.Key<SharedBudget.Account> ACCOUNT =
+        Attributes.Key.create("request memory");
+
+    @Override
+    public Attributes transportReady(Attributes attributes) {
+      return attributes.toBuilder().set(ACCOUNT, RequestMemory.PROCESS.newAccount()).build();
+    }
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -187,6 +200,10 @@ final class UnreadableRequests implements ServerInterceptor {
         public void onMessage(Q message) {
           RequestMemory.Share share = SHARE.get();
           SHARE.remove();
+          // The parser does not know the connection.
+          if (share != null && !share.moveTo(requireNonNull(call.getAttributes().get(ACCOUNT)))) {
+            FAILURE.set(RequestMemory.exhausted());
+          }
           if (isSingle && kept == null) {
             kept = share;
             share = null;

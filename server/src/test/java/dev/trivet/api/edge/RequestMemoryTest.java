@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -17,14 +18,29 @@ final class RequestMemoryTest {
   @Test
   void whileTheBudgetIsHeldOnlySmallRequestsAreAdmitted() {
     RequestMemory.Share first = memory.newShare();
-    first.resize(BUDGET);
+    first.resize(BUDGET * 3 / 4);
 
     assertThat(memory.newShare().tryAdd(1000)).isTrue();
-    assertThatThrownBy(() -> memory.newShare().resize(100_000)).hasMessageContaining("at once");
+    assertThatThrownBy(() -> memory.newShare().resize(300_000)).hasMessageContaining("at once");
 
     first.close();
     assertThat(first.tryAdd(BUDGET)).isTrue();
-    assertThat(memory.newShare().tryAdd(BUDGET)).isTrue();
+    assertThat(memory.newShare().tryAdd(BUDGET * 3 / 4)).isTrue();
+  }
+
+  @Test
+  void theCallsOfOneConnectionLeaveRoomForAnother() {
+    SharedBudget.Account connection = memory.newAccount();
+
+    long admitted = IntStream.range(0, 20).filter(_ -> admit(connection)).count();
+
+    assertThat(admitted).isEqualTo(9);
+    assertThat(admit(memory.newAccount())).isTrue();
+  }
+
+  private boolean admit(SharedBudget.Account connection) {
+    RequestMemory.Share share = memory.newShare();
+    return share.tryAdd(100_000) && share.moveTo(connection);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.trivet.api.port.grpc;
 
+import dev.trivet.api.edge.SharedBudget;
 import dev.trivet.api.port.limits.InboundLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -35,7 +36,7 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
 
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey key;
-  private final InboundLimits limits;
+  private final SharedBudget.Account account;
   private final Set<AsciiString> singleRequestPaths;
 
   private GrpcInboundBytes(
@@ -43,7 +44,7 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
     super(http2.decoder().frameListener());
     this.connection = http2.connection();
     this.key = connection.newKey();
-    this.limits = limits;
+    this.account = limits.newAccount();
     this.singleRequestPaths = singleRequestPaths;
   }
 
@@ -85,7 +86,7 @@ final class GrpcInboundBytes extends Http2FrameListenerDecorator {
     if (stream != null && stream.getProperty(key) == null) {
       CharSequence path = headers.path();
       boolean isSingle = path != null && singleRequestPaths.contains(AsciiString.of(path));
-      stream.setProperty(key, new Requests(limits.newShare(), isSingle));
+      stream.setProperty(key, new Requests(new InboundLimits.Share(account), isSingle));
     }
     super.onHeadersRead(
         context, streamId, headers, dependency, weight, isExclusive, padding, isEnd);

@@ -21,7 +21,7 @@ final class WebSocketInboundBytes extends ChannelInboundHandlerAdapter {
   private long held;
 
   WebSocketInboundBytes(InboundLimits limits) {
-    this.share = limits.newShare();
+    this.share = new InboundLimits.Share(limits.newAccount());
   }
 
   /** The handler that goes after the frame aggregator and sees which messages are complete. */

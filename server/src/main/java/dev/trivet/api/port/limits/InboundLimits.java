@@ -1,9 +1,9 @@
 package dev.trivet.api.port.limits;
 
+import dev.trivet.api.edge.SharedBudget;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Limits what clients, authenticated or not, can make a node hold: connections, and bytes of gRPC
@@ -30,13 +30,12 @@ public final class InboundLimits {
   private static final AttributeKey<InboundLimits> KEY =
       AttributeKey.valueOf(InboundLimits.class, "limits");
 
-  private final long maxBytes;
+  private final SharedBudget budget;
   private final Semaphore connections;
   private final int maxResets;
-  private final AtomicLong bytes = new AtomicLong();
 
   InboundLimits(long maxBytes, int maxConnections, int maxResets) {
-    this.maxBytes = maxBytes;
+    this.budget = new SharedBudget(maxBytes);
     this.connections = new Semaphore(maxConnections);
     this.maxResets = maxResets;
   }
@@ -62,37 +61,36 @@ public final class InboundLimits {
   }
 
   long bytesHeld() {
-    return bytes.get();
+    return budget.heldBytes();
   }
 
-  public Share newShare() {
-    return new Share();
+  /** For the shares of one connection. */
+  public SharedBudget.Account newAccount() {
+    return budget.newAccount();
   }
 
   /** What one stream or WebSocket holds of the budget. Confined to its event loop. */
-  public final class Share {
+  public static final class Share {
+    private final SharedBudget.Account connection;
     private long held;
 
-    private Share() {}
+    public Share(SharedBudget.Account connection) {
+      this.connection = connection;
+    }
 
-    /** Changes the share. Returns false, and releases all of it, if the budget is used up. */
+    /** Changes the share. Returns false, and releases all of it, if that does not fit. */
     public boolean resize(long wanted) {
-      long more = wanted - held;
-      if (more == 0) {
-        return true;
+      if (wanted != held
+          && !connection.tryAdd(wanted - held, wanted <= SMALL_BYTES ? RESERVE_BYTES : 0)) {
+        release();
+        return false;
       }
       held = wanted;
-      long total = bytes.addAndGet(more);
-      if (more < 0 || total <= maxBytes + (wanted <= SMALL_BYTES ? RESERVE_BYTES : 0)) {
-        return true;
-      }
-      release();
-      return false;
+      return true;
     }
 
     public void release() {
-      bytes.addAndGet(-held);
-      held = 0;
+      var _ = resize(0);
     }
   }
 }

@@ -109,6 +109,22 @@ final class InboundLimitsTest {
   }
 
   @Test
+  void oneConnectionLeavesRoomForTheLargeRequestsOfOthers() throws IOException {
+    try (Socket slow = http2()) {
+      for (int stream = 1; stream < 10; stream += 2) {
+        call(slow, stream, WATCH);
+        frame(slow, DATA, 0, stream, message(1 << 20, 10_000));
+        frame(slow, DATA, 0, stream, new byte[8_000]);
+      }
+
+      skipTo(slow, RST_STREAM);
+
+      awaitHeld(4 * 18_000);
+      put(20_000);
+    }
+  }
+
+  @Test
   void aCompleteMessageIsHeldOnlyIfItsCallWaitsForTheEndOfTheStream() throws IOException {
     byte[] request = request(PIECE).toByteArray();
     byte[] framed =
