@@ -45,12 +45,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Garbage: an extent that has lost its last reference. No command may refer to it again, so
  * unlinking it cannot lose data, and uploads in progress are not affected. The grace period only
- * serves readers that looked up the extent before and do not hold it, such as those on a lagging
- * node that lacks its own copy. A volume's garbage gets 30 seconds, because its reads are short and
- * are retried. A blob's gets ten minutes, because a download cannot be. When the disk is low on
- * space, and up to a requested erasure, all garbage gets 10 seconds. The periods are counted in
- * this node's ticks, because log time does not advance in an idle cluster; after a restart, ten
- * minutes of log time suffice as well.
+ * serves readers that looked up the extent before and do not hold it yet. A volume's garbage gets
+ * 30 seconds, because its reads are short and are retried. A blob's gets ten minutes, for downloads
+ * through a node that cannot be asked. When the disk is low on space, and up to a requested
+ * erasure, all garbage gets 10 seconds. The periods are counted in this node's ticks, because log
+ * time does not advance in an idle cluster; after a restart, ten minutes of log time suffice as
+ * well.
  *
  * <p>Garbage from after the start of a running backup stays until that backup ends, unless the disk
  * is low on space: then the backup fails instead of the cluster's writes.
@@ -63,8 +63,8 @@ import org.slf4j.LoggerFactory;
  * passes a read barrier that starts after the file was seen, and checks again. As a precaution, the
  * file must also be more than an hour old by this machine's clock.
  *
- * <p>With a layout, a reader may be on a node without a copy. So the other members are asked what
- * their readers hold before anything is unlinked.
+ * <p>A reader may be on a node without a copy. So the other members are asked what their readers
+ * hold before anything is unlinked.
  *
  * <p>Garbage and orphans are two duties, which share no state.
  */
@@ -132,7 +132,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
     this(local, store, log, clock, _ -> Set.of());
   }
 
-  /** The same for a node whose cluster may have a layout. */
+  /** The same for a node with other members. */
   public ExtentGarbageCollector(
       LocalExtents local, Placement placement, CommandLog log, InstantSource clock) {
     this(local, placement.store(), log, clock, placement::heldElsewhere);

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
@@ -67,6 +68,22 @@ final class MissingFetcherTest {
 
     assertThat(Bytes.read(late.local, id, 0, PAYLOAD.length)).isEqualTo(PAYLOAD);
     await().atMost(PATIENCE).until(() -> late.extents.missingCount() == 0);
+  }
+
+  @Test
+  void aDownloadThroughANodeThatLacksItsCopyKeepsADeletedExtent() throws IOException {
+    Extent extent = upload();
+    ExtentId id = ExtentId.of(extent.getId());
+    ExtentNode holder = nodes.node(0);
+    holder.awaitOthers();
+
+    try (ExtentStorage.Hold _ = nodes.node(2).extents.hold(List.of(id))) {
+      await()
+          .untilAsserted(
+              () -> assertThat(holder.placement.heldElsewhere(List.of(id))).containsExactly(id));
+    }
+
+    assertThat(holder.placement.heldElsewhere(List.of(id))).isEmpty();
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.trivet.client.internal.rpc.ByteCall;
 import dev.trivet.common.Digests;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.objects.Manifests;
 import dev.trivet.proto.api.BlobsGrpc;
 import dev.trivet.proto.api.GetBlobRequest;
 import dev.trivet.proto.api.GetBlobResponse;
@@ -91,6 +92,10 @@ final class BlobDownload {
   private Manifest attempt(long offset, long length, OutputStream target) throws IOException {
     if (manifest != null && written == wanted(manifest, offset, length)) {
       return manifest; // Only the call's final status was lost.
+    }
+    if (manifest != null && manifest.getIsVersioned()) {
+      // The blob may have been overwritten since the first attempt.
+      versionId = Manifests.versionId(manifest);
     }
     GetBlobRequest request =
         GetBlobRequest.newBuilder()

@@ -37,6 +37,8 @@ import org.junit.jupiter.api.Timeout;
 final class LongTransfersTest {
   private static final ByteString CONTENT = ByteString.copyFrom(new byte[1 << 20]);
 
+  private static final String OVERWRITTEN = "overwritten";
+
   private final AtomicLong now = new AtomicLong();
   private final RetryPolicy retryPolicy =
       new RetryPolicy(
@@ -86,9 +88,34 @@ final class LongTransfersTest {
     assertThat(target.toByteArray()).hasSize(1);
   }
 
+  @Test
+  void aDownloadResumesWithItsVersionAlthoughTheBlobWasOverwritten() throws IOException {
+    ByteArrayOutputStream target = new ByteArrayOutputStream();
+
+    Manifest read = new BlobDownload(channel, "b", OVERWRITTEN, retryPolicy).whole(target);
+
+    assertThat(read.getVersion()).isOne();
+    assertThat(target.toByteArray()).containsExactly(1, 1);
+  }
+
   /** Each call is lost after a minute, but for the second get. */
   private final class Restarting extends BlobsGrpc.BlobsImplBase {
     private final AtomicInteger gets = new AtomicInteger();
+
+    /** After the first call, version 2 is the current one. */
+    private void sendOneByte(GetBlobRequest request, StreamObserver<GetBlobResponse> answer) {
+      byte version = (byte) (request.getOffset() > 0 && request.getVersionId().isEmpty() ? 2 : 1);
+      Manifest.Builder manifest =
+          Manifest.newBuilder().setSizeBytes(2).setIsVersioned(true).setVersion(version);
+      answer.onNext(GetBlobResponse.newBuilder().setManifest(manifest).build());
+      answer.onNext(
+          GetBlobResponse.newBuilder().setData(ByteString.copyFrom(new byte[] {version})).build());
+      if (request.getOffset() == 0) {
+        lose(answer);
+      } else {
+        answer.onCompleted();
+      }
+    }
 
     private void lose(StreamObserver<?> answer) {
       now.addAndGet(TimeUnit.MINUTES.toNanos(1));
@@ -115,6 +142,10 @@ final class LongTransfersTest {
 
     @Override
     public void getBlob(GetBlobRequest request, StreamObserver<GetBlobResponse> answer) {
+      if (request.getKey().equals(OVERWRITTEN)) {
+        sendOneByte(request, answer);
+        return;
+      }
       if (gets.getAndIncrement() == 0) {
         lose(answer);
         return;

@@ -2,6 +2,7 @@ package dev.trivet.api.blobs;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.api.edge.ReplyStream;
+import dev.trivet.extents.ExtentStorage;
 import dev.trivet.proto.api.GetBlobRequest;
 import dev.trivet.proto.api.GetBlobResponse;
 import dev.trivet.proto.blobs.Manifest;
@@ -21,8 +22,10 @@ record BlobDownload(Manifest manifest, ObjectRange range) {
 
   /** Sends the manifest, then the bytes. Blocks while the client is slower. */
   void sendTo(ReplyStream<GetBlobResponse> replies) {
-    replies.send(GetBlobResponse.newBuilder().setManifest(manifest).build());
-    range.read(bytes -> sendPieces(replies, bytes));
+    try (ExtentStorage.Hold _ = range.hold()) {
+      replies.send(GetBlobResponse.newBuilder().setManifest(manifest).build());
+      range.read(bytes -> sendPieces(replies, bytes));
+    }
   }
 
   private static void sendPieces(ReplyStream<GetBlobResponse> replies, ByteString bytes) {

@@ -13,7 +13,7 @@ import dev.trivet.state.objects.SmallObjects;
 import dev.trivet.store.Rows;
 import java.util.List;
 
-/** A range of one version's bytes. Read it soon: deleted extents are kept only briefly. */
+/** A range of one version's bytes. Read or hold it soon: deleted extents are kept only briefly. */
 public final class ObjectRange {
   private final ExtentStorage extents;
   private final ByteString inline;
@@ -64,6 +64,13 @@ public final class ObjectRange {
     return length;
   }
 
+  /**
+   * Keeps the bytes although the version is deleted, for a reader that may wait before it reads.
+   */
+  public ExtentStorage.Hold hold() {
+    return extents.hold(pieces.stream().map(ObjectRange::id).toList());
+  }
+
   /** Passes the verified bytes to the sink in order. Blocks while the sink does. */
   public void read(ExtentStorage.Sink sink) {
     if (pieces.isEmpty()) {
@@ -72,7 +79,7 @@ public final class ObjectRange {
       }
       return;
     }
-    try (ExtentStorage.Hold _ = extents.hold(pieces.stream().map(ObjectRange::id).toList())) {
+    try (ExtentStorage.Hold _ = hold()) {
       for (Piece piece : pieces) {
         extents.read(id(piece), piece.getOffset(), piece.getLength(), sink);
       }

@@ -293,7 +293,7 @@ public final class Placement {
    */
   public Set<ExtentId> heldElsewhere(List<ExtentId> ids) {
     Set<ExtentId> held = new HashSet<>();
-    if (!ids.isEmpty() && layout() != null) {
+    if (!ids.isEmpty()) {
       PeerStats.callAll(network, reachable(), PeerStats.about(ids).setWithHolds(true).build())
           .forEach(response -> held.addAll(PeerStats.flagged(ids, response.getHeldList())));
     }

@@ -16,6 +16,7 @@ import dev.trivet.api.s3.http.HttpDates;
 import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.s3.xml.XmlWriter;
+import dev.trivet.extents.ExtentStorage;
 import dev.trivet.objects.Manifests;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.Part;
@@ -166,7 +167,8 @@ public final class Downloads {
       exchange.respond(status, ByteString.copyFrom(pieces));
       return;
     }
-    try (Permit _ = call.backend().transfers().acquire(Transfers.Kind.LARGE_DOWNLOAD)) {
+    try (ExtentStorage.Hold _ = content.hold();
+        Permit _ = call.backend().transfers().acquire(Transfers.Kind.LARGE_DOWNLOAD)) {
       content.read(bytes -> {
         // Not earlier, so that data which cannot be read at all gets an error response.
         if (!exchange.isResponseStarted()) {
