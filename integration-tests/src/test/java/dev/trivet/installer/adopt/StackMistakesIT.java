@@ -95,6 +95,24 @@ final class StackMistakesIT {
   }
 
   @Test
+  void aCopyFromAStoppedContainerFailsWithItsReasonAndLeavesNoMount() {
+    assertThat(
+            shell(
+                """
+                for volume in cp_one cp_two; do docker volume create -d trivet $volume >/dev/null; done
+                writer() { docker run -d --network none --stop-timeout 0 --name "$@" app sleep 1d >/dev/null; }
+                writer cp_old -v cp_one:/data -v cp_two:/more; docker stop cp_old >/dev/null
+                writer cp_holder -v cp_two:/more
+                docker cp cp_old:/bin/busybox copy 2>&1 | grep -o 'the stopped container cp_old' || true
+                within '[[ $(docker volume inspect -f "{{.Status.users_here}}" cp_one) == 0 ]]'
+                docker rm -f cp_holder >/dev/null
+                docker cp cp_old:/bin/busybox copy && echo copied
+                docker rm cp_old >/dev/null
+                """))
+        .isEqualTo("the stopped container cp_old\ncopied");
+  }
+
+  @Test
   void aWriterKeepsItsOtherPathsItsReadersAndDockersCommands() {
     assertThat(
             shell(

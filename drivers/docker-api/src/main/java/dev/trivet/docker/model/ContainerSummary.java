@@ -50,6 +50,11 @@ public record ContainerSummary(
     return state.equals("running");
   }
 
+  /** It has run, and Docker is not restarting it. */
+  public boolean isStopped() {
+    return state.equals("exited");
+  }
+
   public boolean hasStarted() {
     return !state.equals("created");
   }

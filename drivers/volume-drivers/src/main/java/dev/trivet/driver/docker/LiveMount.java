@@ -41,7 +41,10 @@ final class LiveMount {
    */
   private final Map<String, Integer> users = new HashMap<>();
 
-  /** The users whose Unmount may never come, because the daemon or the driver has restarted. */
+  /**
+   * The users whose Unmount may never come, because the daemon or the driver has restarted, or a
+   * Mount has failed.
+   */
   private final Set<String> doubtfulUsers = new HashSet<>();
 
   /** Whether it was inherited from the previous driver. */
@@ -97,6 +100,10 @@ final class LiveMount {
     return Set.copyOf(users.keySet());
   }
 
+  Map<String, Integer> mountsById() {
+    return Map.copyOf(users);
+  }
+
   int countUsers() {
     return users.size();
   }
@@ -116,6 +123,13 @@ final class LiveMount {
   void doubtUsers() {
     doubtfulUsers.addAll(users.keySet());
     usedNanos = System.nanoTime();
+  }
+
+  /** Repeated calls do not put off the end of an abandoned mount. */
+  void doubtUsersOnce() {
+    if (doubtfulUsers.addAll(users.keySet())) {
+      usedNanos = System.nanoTime();
+    }
   }
 
   /** Whether it is open and has users, but none for which an Unmount is certain to come. */

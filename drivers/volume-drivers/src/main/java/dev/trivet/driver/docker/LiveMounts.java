@@ -1,5 +1,6 @@
 package dev.trivet.driver.docker;
 
+import java.util.Objects;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toMap;
 import static org.slf4j.MarkerFactory.getMarker;
@@ -206,9 +207,14 @@ final class LiveMounts {
   }
 
   /** The ids that use the volume's mount, unless that is dead. */
-  synchronized Set<String> liveUsersOf(String volume) {
+  Set<String> liveUsersOf(String volume) {
+    return mountsById(volume).keySet();
+  }
+
+  /** The same, each with its number of Mounts. */
+  synchronized Map<String, Integer> mountsById(String volume) {
     LiveMount mount = byVolume.get(volume);
-    return mount != null && mount.isServed() ? mount.userIds() : Set.of();
+    return mount != null && mount.isServed() ? mount.mountsById() : Map.of();
   }
 
   synchronized boolean isServed(String volume) {
@@ -245,6 +251,13 @@ final class LiveMounts {
   synchronized void daemonRestarted() {
     byVolume.values().forEach(LiveMount::countUsersOnce);
     byVolume.values().forEach(LiveMount::doubtUsers);
+  }
+
+  /**
+   * When one Mount of a copy fails, Docker 29 sends no Unmount for the container's other volumes.
+   */
+  synchronized void doubtUsersOf(Set<String> volumes) {
+    volumes.stream().map(byVolume::get).filter(Objects::nonNull).forEach(LiveMount::doubtUsersOnce);
   }
 
   /** Ends the mounts whose Unmount may never come, once no container has had them for the grace. */

@@ -2,8 +2,10 @@ package dev.trivet.driver.docker;
 
 import dev.trivet.driver.docker.spares.LocalMounts;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -18,16 +20,31 @@ final class SoleMounts implements LocalMounts {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
+  /** After this time, a server that was lost no longer holds a volume: its lease is 5 s. */
+  private static final Duration LOST_HOLDER = Duration.ofSeconds(7);
+
   private final LiveMounts mounts;
   private final MountOpener singleAttempt;
 
-  /** Why a Mount must not join a volume's users now; empty if it may. */
+  /** What Docker knows of the containers that want a volume. */
   interface Rule {
-    Optional<String> objection(String volume);
+    /**
+     * Why a Mount must not join a volume's other users now; empty if it may.
+     *
+     * @param isUser whether its id is a user too
+     */
+    Optional<String> objection(String volume, boolean isUser);
+
+    /** The name of the stopped container that a Mount is for; empty if it may be for another. */
+    default Optional<String> stoppedCaller(String volume) {
+      return Optional.empty();
+    }
   }
 
   /** A reader would keep the spares from taking over. */
-  static final Rule ALONE = _ -> Optional.of("another has it, and spares admit no readers");
+  static final Rule ALONE =
+      (_, isUser) ->
+          isUser ? Optional.empty() : Optional.of("another has it, and spares admit no readers");
 
   SoleMounts(LiveMounts mounts, MountOpener singleAttempt) {
     this.mounts = mounts;
@@ -35,43 +52,78 @@ final class SoleMounts implements LocalMounts {
   }
 
   /**
-   * For a container that is no spare.
+   * For a container that is no spare. A stopped one does not wait for a running writer, because its
+   * Mount is usually that of {@code docker cp}.
    *
    * @throws dev.trivet.errors.TrivetException VOLUME_IN_USE if the rule still objects after the
-   *     wait
+   *     wait; PRECONDITION_FAILED for a stopped container
    */
   Path mount(String volume, String id, Rule rule, Duration wait, CallDeadline deadline) {
     long end = System.nanoTime() + wait.toNanos();
     while (true) {
-      Set<String> checked =
+      Map<String, Integer> checked =
           Retries.whileFailing(
               ErrorCode.VOLUME_IN_USE,
               Duration.ofNanos(end - System.nanoTime()),
               () -> usersToJoin(volume, id, rule));
-      // The rule has not seen a user that came meanwhile.
+      // The rule has not seen a Mount that came meanwhile, not even that of a known id.
       Path joined =
           mounts.tryMount(
               volume,
               id,
               deadline,
-              null,
-              users -> users.contains(id) || checked.containsAll(users));
+              opener(rule, wait),
+              _ -> checked.entrySet().containsAll(mounts.mountsById(volume).entrySet()));
       if (joined != null) {
         return joined;
       }
     }
   }
 
-  private Set<String> usersToJoin(String volume, String id, Rule rule) {
+  /** A known id is checked too: Docker may have left it behind, and uses it again for a start. */
+  private Map<String, Integer> usersToJoin(String volume, String id, Rule rule) {
     mounts.requireRunning();
-    Set<String> users = mounts.liveUsersOf(volume);
+    Map<String, Integer> users = mounts.mountsById(volume);
     Optional<String> objection =
-        users.isEmpty() || users.contains(id) ? Optional.empty() : rule.objection(volume);
+        users.keySet().stream().allMatch(id::equals)
+            ? Optional.empty()
+            : rule.objection(volume, users.containsKey(id));
     if (objection.isPresent()) {
-      throw ErrorCode.VOLUME_IN_USE.exception(
-          "only one container may write to volume %s, but %s".formatted(volume, objection.get()));
+      TrivetException inUse =
+          ErrorCode.VOLUME_IN_USE.exception(
+              "only one container may write to volume %s, but %s"
+                  .formatted(volume, objection.get()));
+      throw forCaller(rule.stoppedCaller(volume), inUse);
     }
     return users;
+  }
+
+  private MountOpener opener(Rule rule, Duration wait) {
+    return (volume, directory) -> {
+      long began = System.nanoTime();
+      return Retries.within(
+          wait,
+          () -> {
+            try {
+              return singleAttempt.open(volume, directory);
+            } catch (TrivetException e) {
+              boolean isHolderAlive =
+                  e.code() == ErrorCode.VOLUME_IN_USE
+                      && System.nanoTime() - began > LOST_HOLDER.toNanos();
+              throw isHolderAlive ? forCaller(rule.stoppedCaller(volume), e) : e;
+            }
+          });
+    };
+  }
+
+  private static TrivetException forCaller(Optional<String> stopped, TrivetException inUse) {
+    return stopped
+        .map(name ->
+            ErrorCode.PRECONDITION_FAILED.exception(
+                "Docker mounts all volumes of the stopped container %s to start it or to copy its files: %s"
+                    .formatted(name, inUse.getMessage()),
+                inUse))
+        .orElse(inUse);
   }
 
   private static Path requireAlone(String volume, @Nullable Path mounted) {

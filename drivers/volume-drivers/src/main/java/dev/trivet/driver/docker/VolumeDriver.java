@@ -92,6 +92,9 @@ final class VolumeDriver {
         default -> null;
       };
     } catch (TrivetException e) {
+      if (path.equals("/VolumeDriver.Mount") && DriverCore.isVolumeName(request.text("Name"))) {
+        work.execute(() -> mounts.doubtUsersOf(writers.volumesBeside(request.text("Name"))));
+      }
       return error(e.getMessage() + " (next: " + nextStep(e, request.text("Name")) + ")");
     }
   }
@@ -105,6 +108,10 @@ final class VolumeDriver {
       return "run one replica, with the update order stop-first, and mount the volume read-only"
           + " in other services; containers that must write together need the option shared, and"
           + " replicas that are to wait the option spares";
+    }
+    if (code == ErrorCode.PRECONDITION_FAILED) {
+      return "stop the other writer first; or read the container's own files with 'docker export',"
+          + " and the volume's with 'trivet volume files cp'";
     }
     if (code == ErrorCode.DIRECTORY_NOT_EMPTY) {
       return "to remove it from all servers, run 'trivet volume rm %s'".formatted(volume);
@@ -184,15 +191,23 @@ final class VolumeDriver {
     Path directory =
         hasSpares(name, deadline)
             ? mountWithSpares(name, id, deadline)
-            : soleMounts.mount(name, id, this::objection, wait, deadline);
+            : soleMounts.mount(name, id, new WriterRule(), wait, deadline);
     return done().put("Mountpoint", directory);
   }
 
-  /** A mount from before the volume was shared gets no more writers, so that it can end. */
-  private Optional<String> objection(String name) {
-    return volumes.isReadOnly(name) || (volumes.isShared(name) && !mounts.isExclusive(name))
-        ? Optional.empty()
-        : writers.objection(name);
+  private final class WriterRule implements SoleMounts.Rule {
+    /** A mount from before the volume was shared gets no more writers, so that it can end. */
+    @Override
+    public Optional<String> objection(String name, boolean isUser) {
+      return volumes.isReadOnly(name) || (volumes.isShared(name) && !mounts.isExclusive(name))
+          ? Optional.empty()
+          : writers.objection(name, isUser);
+    }
+
+    @Override
+    public Optional<String> stoppedCaller(String name) {
+      return writers.stoppedCaller(name);
+    }
   }
 
   /** Docker has just asked for the volume, so this rarely needs the cluster. */

@@ -1,5 +1,7 @@
 package dev.trivet.driver.docker;
 
+import java.util.Set;
+import dev.trivet.docker.model.MountPoint;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.ContainerSummary;
@@ -35,15 +37,67 @@ final class Writers {
     this.address = new DaemonAddress.Unix(dockerSocket);
   }
 
-  /** Why a Mount must not join the volume's users now; empty if it may. */
-  Optional<String> objection(String volume) {
+  /**
+   * Why a Mount must not join the volume's users now; empty if it may.
+   *
+   * @param isUser whether its id is one of them, as when a daemon starts its containers again
+   */
+  Optional<String> objection(String volume, boolean isUser) {
     List<ContainerSummary> containers;
-    try (Daemon daemon = new Daemon(address, LIST_TIMEOUT)) {
-      containers = new DockerApi(daemon).containers("all=1&" + Daemon.filter("volume", volume));
+    try {
+      containers = containersOf(volume);
     } catch (TrivetException e) {
-      return Optional.of("another has it, and Docker does not say which: " + e.getMessage());
+      return isUser
+          ? Optional.empty()
+          : Optional.of("another has it, and Docker does not say which: " + e.getMessage());
     }
     return objection(volume, containers, this::isIdle);
+  }
+
+  /** The name of the stopped container that a Mount is for; empty if it may be for another. */
+  Optional<String> stoppedCaller(String volume) {
+    try {
+      return stoppedCaller(containersOf(volume), this::isIdle);
+    } catch (TrivetException _) {
+      return Optional.empty();
+    }
+  }
+
+  static Optional<String> stoppedCaller(
+      List<ContainerSummary> containers, Predicate<ContainerSummary> isIdle) {
+    // Finding out that a container is locked is slow, so the others are checked last.
+    return containers.stream()
+        .filter(each -> each.isStopped() && !isIdle.test(each))
+        .findFirst()
+        .filter(_ ->
+            containers.stream()
+                .allMatch(each -> each.isStopped() || each.isRunning() || isIdle.test(each)))
+        .map(ContainerSummary::name);
+  }
+
+  /** The other volumes of the containers that have this one and do not run. */
+  Set<String> volumesBeside(String volume) {
+    try {
+      return volumesBeside(volume, containersOf(volume));
+    } catch (TrivetException _) {
+      // A daemon that does not respond is starting, and copies nothing.
+      return Set.of();
+    }
+  }
+
+  static Set<String> volumesBeside(String volume, List<ContainerSummary> containers) {
+    return containers.stream()
+        .filter(container -> !container.isRunning())
+        .flatMap(container -> container.mounts().stream())
+        .map(MountPoint::name)
+        .filter(name -> !name.equals(volume))
+        .collect(Collectors.toSet());
+  }
+
+  private List<ContainerSummary> containersOf(String volume) {
+    try (Daemon daemon = new Daemon(address, LIST_TIMEOUT)) {
+      return new DockerApi(daemon).containers("all=1&" + Daemon.filter("volume", volume));
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.trivet.driver.docker;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -114,6 +116,30 @@ final class LiveMountsTest {
     impatient.unmount("v", "copying", in(LONG));
     impatient.releaseAbandoned();
     await().until(() -> mount.isClosed);
+  }
+
+  @Test
+  void aMountThatAFailedCopyLeftAdmitsNoSecondWriterAndIsReleased() {
+    LiveMounts impatient = new LiveMounts(this::open, ROOT, Duration.ofMillis(200));
+    mayClose.release();
+    TestMount mount = new TestMount();
+    mount.isInContainer = false;
+    SoleMounts sole = new SoleMounts(impatient, (_, _) -> mount);
+    SoleMounts.Rule admit = (_, _) -> Optional.empty();
+    sole.mount("v", "stopped", admit, LONG, in(LONG));
+    impatient.doubtUsersOf(Set.of("v", "unmounted"));
+    sole.mount("v", "new", admit, LONG, in(LONG));
+
+    assertThatThrownBy(
+            () -> sole.mount("v", "stopped", (_, _) -> Optional.of("new runs"), SHORT, in(LONG)))
+        .hasMessageContaining("only one container");
+
+    impatient.unmount("v", "new", in(LONG));
+    await()
+        .until(() -> {
+          impatient.releaseAbandoned();
+          return mount.isClosed;
+        });
   }
 
   @Test

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 final class WritersTest {
@@ -40,6 +41,23 @@ final class WritersTest {
   @Test
   void twoNewContainersDoNotCopyTheirImagesAtOnce() {
     assertThat(objection()).isPresent();
+  }
+
+  @Test
+  void aMountIsForAStoppedContainerOnlyIfThatAloneIsLocked() {
+    ContainerSummary copied = container("copied", "exited", true);
+    Predicate<ContainerSummary> isIdle = each -> each.id().equals("idle");
+
+    assertThat(Writers.stoppedCaller(List.of(RUNNING, FAILED, copied), isIdle)).hasValue("copied");
+    assertThat(Writers.stoppedCaller(List.of(STARTING, RUNNING, copied), isIdle)).isEmpty();
+    assertThat(Writers.stoppedCaller(List.of(RUNNING, container("idle", "exited", true)), isIdle))
+        .isEmpty();
+  }
+
+  @Test
+  void onlyAContainerThatDoesNotRunCanHaveLeftItsOtherVolumesMounted() {
+    assertThat(Writers.volumesBeside("v", List.of(RUNNING, FAILED))).containsExactly("other");
+    assertThat(Writers.volumesBeside("v", List.of(RUNNING))).isEmpty();
   }
 
   private Optional<String> objection(ContainerSummary... containers) {
