@@ -126,6 +126,8 @@ backup:
   existingClaim: ""
   # A Secret with repo-key, which encrypts the backups; for S3 also access-key-id and secret-access-key.
   existingSecret: ""
+  # How often a backup is followed by a check of the whole repository, or never.
+  verifyEvery: 7d
   keep: {last: 4, daily: 7, weekly: 4}
   resources:
     requests: {memory: 128Mi}

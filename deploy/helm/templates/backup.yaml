@@ -25,6 +25,7 @@ spec:
                 - backup
                 - create
                 - --timeout=60
+                - {{ print "--verify-every=" ($backup.verifyEvery | default "7d") | quote }}
                 - --repo-key-file=/etc/backup/repo-key
                 {{- if $backup.repo }}
                 - {{ print "--repo=" $backup.repo | quote }}

@@ -79,6 +79,22 @@ final class ScheduledBackupTest {
     }
   }
 
+  @Test
+  void aScheduleVerifiesByDefaultAndABackupOfCronWhenThatIsDue() throws Exception {
+    try (BackupNode node = new BackupNode(directory.resolve("node"))) {
+      String create = "backup create --no-encryption --repo " + directory.resolve("repo");
+
+      runOneRound(node, create + " --every 1h");
+
+      BackupVerification first = node.client.cluster().status().getBackup().getVerification();
+      assertThat(first.getEndedMillis()).isPositive();
+      assertThat(node.attempt(create + " --verify-every 1d").err()).doesNotContain("verified");
+      await()
+          .untilAsserted(() ->
+              assertThat(node.attempt(create + " --verify-every 1s").err()).contains("verified"));
+    }
+  }
+
   /** Stops the command in its pause between two backups. */
   private static void runOneRound(BackupNode node, String command) throws InterruptedException {
     Thread thread =

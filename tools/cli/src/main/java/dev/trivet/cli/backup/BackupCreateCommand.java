@@ -57,7 +57,8 @@ final class BackupCreateCommand extends ClientAction {
   @Option(
       names = "--verify-every",
       paramLabel = "DURATION",
-      description = "With --every: check the repository after a backup, this often.")
+      description =
+          "Check the repository after a backup, this often, or 'never'. Default: 7d with --every, and else never.")
   private @Nullable String verifyEvery;
 
   @Option(names = "--offsite", description = "The repository outlives the cluster's servers.")
@@ -71,14 +72,23 @@ final class BackupCreateCommand extends ClientAction {
     Retention retention = keep.retention();
     definitions.check();
     if (every == null) {
-      if (verifyEvery != null) {
-        throw ErrorCode.INVALID_ARGUMENT.exception(
-            "--verify-every needs --every; 'trivet backup verify' checks once");
-      }
+      ScheduledChecks checks =
+          new ScheduledChecks(
+              Intervals.verifying(Objects.requireNonNullElse(verifyEvery, "never"), output),
+              connection,
+              output);
       BackupSummary backup;
       PruneReport pruned;
       try (Storage storage = storage()) {
         backup = backUp(storage);
+        checks.recall(storage, backup.getTakenMillis());
+        checks.maybeVerify(storage, repo);
+        if (checks.hasFailedVerification()) {
+          throw new CommandFailure(
+              ErrorCode.CHECK_FAILED.exception(
+                  "the backup was made, but the repository has failed its verification, so nothing was pruned"),
+              "run 'trivet backup verify'");
+        }
         pruned = prune(storage, retention);
       }
       if (backup.getLostExtents() > 0) {
@@ -90,7 +100,8 @@ final class BackupCreateCommand extends ClientAction {
       return;
     }
     BackupSchedule schedule =
-        Intervals.schedule(every, Objects.requireNonNullElse(verifyEvery, "0"), output);
+        Intervals.schedule(
+            every, Objects.requireNonNullElse(verifyEvery, Intervals.VERIFY_EVERY), output);
     Duration interval = Duration.ofMillis(schedule.getIntervalMillis());
     // A command with unusable options must not announce a schedule.
     var _ = repo.options(output::hint);

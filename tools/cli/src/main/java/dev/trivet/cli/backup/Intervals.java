@@ -12,6 +12,9 @@ public final class Intervals {
   /** A shorter interval without a unit was probably meant as minutes or hours. */
   private static final Duration PLAUSIBLE = Duration.ofMinutes(2);
 
+  /** How often a schedule verifies by default. */
+  public static final String VERIFY_EVERY = "7d";
+
   private Intervals() {}
 
   /**
@@ -24,9 +27,14 @@ public final class Intervals {
       // With --keep-last, the backups of a few minutes would replace all older ones.
       var _ = Quantities.durationWithUnit("--every", every);
     }
+    long intervalMillis = parse("--every", every, output).toMillis();
+    return verifying(verifyEvery, output).toBuilder().setIntervalMillis(intervalMillis).build();
+  }
+
+  /** A schedule of verifications only, for backups that another program starts. */
+  static BackupSchedule verifying(String verifyEvery, Output output) {
     boolean verifies = !verifyEvery.strip().matches("(?i)0[smhd]?|never");
     return BackupSchedule.newBuilder()
-        .setIntervalMillis(parse("--every", every, output).toMillis())
         .setVerifyIntervalMillis(
             verifies ? parse("--verify-every", verifyEvery, output).toMillis() : 0)
         .build();

@@ -46,11 +46,28 @@ final class ScheduledChecks {
           .expect(schedule.toBuilder().setLocation(storage.location()).build());
       ScheduleReport announced = new ScheduleReport(client);
       BackupVerification stored = announced.lastVerification(storage);
-      if (stored.getEndedMillis() != 0) {
-        Check known =
-            new Check(stored.getError(), System.nanoTime() - announced.ageOf(stored).toNanos());
-        last = last == null || known.endedNanos() - last.endedNanos() > 0 ? known : last;
+      remember(stored, announced.ageOf(stored));
+    }
+  }
+
+  /**
+   * Learns of the last verification without announcing a schedule.
+   *
+   * @param nowMillis in log time
+   */
+  void recall(Storage storage, long nowMillis) {
+    if (schedule.getVerifyIntervalMillis() > 0) {
+      try (TrivetClient client = connection.connect()) {
+        BackupVerification stored = new ScheduleReport(client).lastVerification(storage);
+        remember(stored, Duration.ofMillis(nowMillis - stored.getEndedMillis()));
       }
+    }
+  }
+
+  private void remember(BackupVerification stored, Duration age) {
+    if (stored.getEndedMillis() != 0) {
+      Check known = new Check(stored.getError(), System.nanoTime() - age.toNanos());
+      last = last == null || known.endedNanos() - last.endedNanos() > 0 ? known : last;
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.backup.FollowOptions;
+import dev.trivet.cli.backup.Intervals;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.RetentionOptions;
 import dev.trivet.cli.backup.ServiceCommand;
@@ -115,7 +116,7 @@ abstract class RepositoryServiceCommand extends SessionCommand {
     @Option(
         names = "--verify-every",
         paramLabel = "DURATION",
-        defaultValue = "7d",
+        defaultValue = Intervals.VERIFY_EVERY,
         description =
             "How often to read and check the repository, or 'never' (default: ${DEFAULT-VALUE}).")
     private String verifyEvery = "";
