@@ -99,7 +99,8 @@ final class ImportFidelityTest {
       assertThat(run(1, "")).contains(right);
     });
     deny("replication");
-    assertThat(run(0, "")).contains("not carried over: replication rules, if any");
+    assertThat(run(7, "")).contains("not carried over: replication rules, if any");
+    assertThat(run(0, "--accept-omissions")).contains("not carried over: replication rules");
   }
 
   @Test
@@ -122,7 +123,7 @@ final class ImportFidelityTest {
         .contains("Deny")
         .doesNotContain("Allow");
 
-    run(0, "--allow-public");
+    run(0, "--allow-public --accept-omissions");
     source.documents.remove("policy");
     source.put("private", 1, "text");
     assertThat(run(1, "")).contains("has a public policy that is not the source's", "0 copied");

@@ -61,7 +61,7 @@ public final class SourceServer implements AutoCloseable {
   }
 
   String importCommand(String arguments) {
-    return "bucket import %s %s --access-key-id %s --secret-key-file %s"
+    return "bucket import %s %s --accept-omissions --access-key-id %s --secret-key-file %s"
         .formatted(url, arguments, KEY_ID, directory.resolve("secret"));
   }
 

@@ -18,6 +18,7 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -106,7 +107,13 @@ public final class S3Source implements AutoCloseable {
 
   /** A subresource such as a bucket's policy, as the server sent it. */
   String subresource(S3Request resource, String name) throws IOException {
-    String text = get(resource.with(name), response -> response.text(MAX_DOCUMENT_BYTES));
+    byte[] bytes = get(resource.with(name), response -> response.content(MAX_DOCUMENT_BYTES));
+    String text;
+    try {
+      text = TextInput.decode(bytes);
+    } catch (CharacterCodingException e) {
+      throw new IOException("the source's document is not UTF-8 text", e);
+    }
     // Some servers ignore a subresource that they do not know, and list the bucket.
     return text.contains("<ListBucketResult") ? "" : text;
   }

@@ -105,11 +105,16 @@ public final class S3Response implements AutoCloseable {
   }
 
   public String text(int maxBytes) throws IOException {
+    return new String(content(maxBytes), UTF_8);
+  }
+
+  /** The same without decoding it. */
+  public byte[] content(int maxBytes) throws IOException {
     byte[] bytes = bytes(maxBytes);
     if (bytes.length > maxBytes) {
       throw new IOException("the server's response is larger than " + (maxBytes >> 10) + " KiB");
     }
-    return new String(bytes, UTF_8);
+    return bytes;
   }
 
   /** Closes the connection instead of reading the rest of the body. */

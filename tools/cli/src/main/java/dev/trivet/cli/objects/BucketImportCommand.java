@@ -4,6 +4,7 @@ import dev.trivet.backup.format.Retries;
 import dev.trivet.backup.storage.S3Transport;
 import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.options.S3KeyOptions;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Blobs;
 import dev.trivet.client.ByteSize;
@@ -32,7 +33,8 @@ import picocli.CommandLine.Parameters;
     description = "Copy buckets from another S3 server, with their versions and settings.",
     footer = {
       "The access key is the source's, which is only read. Repeat the command to resume it, or to",
-      "copy what has changed. The exit code is 1 if anything failed.",
+      "copy what has changed. The exit code is 1 if anything failed, and otherwise 7 if a setting",
+      "was not carried over.",
       "Example: trivet bucket import https://minio.example.com:9000 photos logs"
     })
 final class BucketImportCommand extends ClientCall {
@@ -83,6 +85,11 @@ final class BucketImportCommand extends ClientCall {
       names = "--allow-public",
       description = "Let anyone read the copy although the source may not allow it.")
   private boolean allowsPublic;
+
+  @Option(
+      names = "--accept-omissions",
+      description = "Exit with 0 although settings were not carried over.")
+  private boolean acceptsOmissions;
 
   @Option(
       names = "--dry-run",
@@ -144,11 +151,19 @@ final class BucketImportCommand extends ClientCall {
               isDryRun,
               allowsPublic);
       long failed = 0;
+      long omitted = 0;
       for (String bucket : all) {
         ImportSummary done = importBucket(source, bucket, client.blobs(), options);
         output.result(done, done.getBucket(), counts(done));
         printNotes(done);
         failed += done.getFailed();
+        omitted += done.getNotCarriedOverCount();
+      }
+      if (failed == 0 && omitted > 0 && !acceptsOmissions && !isDryRun) {
+        throw new CommandFailure(
+            ErrorCode.CHECK_FAILED.exception(
+                "all objects were copied, but some settings were not carried over"),
+            "replace those that you need, and repeat the command with --accept-omissions");
       }
       return failed == 0 ? 0 : 1;
     }
