@@ -2,7 +2,7 @@
 
 Usage: python3 sort_words.py OBJECT
 
-Set the AWS_ variables of docs/how-to/s3.md, GATEWAY_URL=https://10.0.0.1:2379 and SSL_CERT_FILE=$AWS_CA_BUNDLE.
+Set the variables of docs/how-to/s3.md, and GATEWAY_URL=https://10.0.0.1:2379.
 Set GATEWAY_USER and GATEWAY_PASSWORD to those of a user who may read and write the keys under words/.
 While authentication is off, leave out the login.
 """

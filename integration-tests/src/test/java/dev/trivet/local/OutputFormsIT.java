@@ -227,6 +227,9 @@ final class OutputFormsIT {
               "backup definitions",
               "--repo SCRATCH/hooks --repo-key-file SCRATCH/key",
               "hook\n"),
+          Use.of("bucket policy", "forms --remove", ""),
+          Use.of("bucket cors", "forms --remove", ""),
+          Use.of("bucket lifecycle", "forms --remove", ""),
           Use.after("bucket create rules-@", "bucket events add", "rules-@ hook", ".+\n"),
           Use.after(
               "bucket create rules-@;bucket events add rules-@ hook",

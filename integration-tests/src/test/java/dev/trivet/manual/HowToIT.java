@@ -74,7 +74,15 @@ final class HowToIT {
     run("trivet volume create data");
     run(commands("access-control.md", "Add a user", "Owners", "Roles"));
 
-    assertThat(run(commands("s3.md", "Create an access key"))).contains("AWS_SECRET_ACCESS_KEY=");
+    Files.writeString(home.resolve("app.env"), run(commands("s3.md", "Create an access key")));
+    var _ = ForeignProgram.RCLONE.require();
+    assertThat(
+            run(
+                "export $(<app.env); rclone cat :s3,provider=Other,env_auth:photos/cat.jpg --s3-endpoint $AWS_ENDPOINT_URL; aws s3 cp s3://photos/dog.jpg -"))
+        .isEqualTo("a cata dog");
+    Files.writeString(
+        home.resolve("lifecycle.json"), blocks("s3.md", "Expire objects", "json").getFirst());
+    assertThat(run(commands("s3.md", "Expire objects"))).contains("\"NoncurrentDays\": 30");
     assertThat(run("trivet blob cat photos/dog.jpg --user app --password-file app.password"))
         .isEqualTo("a dog");
   }

@@ -60,8 +60,7 @@ final class Installation implements AutoCloseable {
         cd .config/trivet
         trivet user add s3 --new-password-file password
         trivet user grant-role s3 bucket-creator
-        trivet access-key create s3 | sed -n 's/^AWS_/export &/p' >s3.env
-        echo "export AWS_ENDPOINT_URL=https://10.0.0.1:9000 AWS_CA_BUNDLE=$PWD/ca.pem" >>s3.env
+        trivet access-key create s3 | sed 's/^/export /' >s3.env
         """);
   }
 
@@ -87,7 +86,7 @@ final class Installation implements AutoCloseable {
                 "XDG_CONFIG_HOME",
                 home.resolve(".config").toString(),
                 "PATH",
-                home.resolve("bin") + ":" + System.getenv("PATH"),
+                home.resolve("bin") + ":/usr/local/bin:" + System.getenv("PATH"),
                 "JAVA_HOME",
                 System.getProperty("java.home"),
                 "TRIVET_TIMEOUT",

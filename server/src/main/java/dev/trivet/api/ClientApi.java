@@ -367,7 +367,8 @@ public final class ClientApi implements AutoCloseable {
         new ErasureService(signedRetrying, store, layers.extents(), layers.membership(), reports),
         new SettingsService(signedRetrying, layers.membership(), store, reports),
         new StorageAccessService(signedRetrying, store, guard),
-        new AccessKeysService(signedRetrying, store, secretKeys, guard),
+        new AccessKeysService(signedRetrying, store, secretKeys, guard, layers.s3Port()),
+        BucketSettingsService.create(objects, guard),
         new HealthStatusManager().getHealthService());
   }
 
@@ -386,8 +387,7 @@ public final class ClientApi implements AutoCloseable {
     return new WebConsole(
         List.of(
             new ConsoleService(
-                admin::currentStatus, layers.store(), guard, layers.s3Port(), layers.wallClock()),
-            BucketSettingsService.create(objects, guard)),
+                admin::currentStatus, layers.store(), guard, layers.s3Port(), layers.wallClock())),
         guard::isOn,
         layers.membership()::members,
         layers.clusterId(),

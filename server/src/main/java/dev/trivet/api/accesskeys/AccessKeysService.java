@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.api.auth.AuthInterceptor;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.s3.policy.KeyScope;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
@@ -45,8 +46,16 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
   private final SecretKeys secretKeys;
   private final AuthInterceptor authInterceptor;
 
+  /** 0 if this node does not serve S3. */
+  private final int s3Port;
+
   public AccessKeysService(
-      CommandLog log, Store store, SecretKeys secretKeys, AuthInterceptor authInterceptor) {
+      CommandLog log,
+      Store store,
+      SecretKeys secretKeys,
+      AuthInterceptor authInterceptor,
+      int s3Port) {
+    this.s3Port = s3Port;
     this.log = log;
     this.store = store;
     this.secretKeys = secretKeys;
@@ -66,7 +75,10 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
           try (ReadView view = store.view()) {
             caller.requireRootOrUser(view, key.getSettings().getUser());
           }
-          return describe(key).setSecretAccessKey(secretKeys.secretKeyOf(key)).build();
+          return describe(key)
+              .setSecretAccessKey(secretKeys.secretKeyOf(key))
+              .setS3Port(s3Port)
+              .build();
         });
   }
 
@@ -215,6 +227,11 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an access key has a bucket or a bucket prefix, not both");
     }
+    if ((request.getMayDeleteVersions() || request.getMaySetRetention())
+        && (request.getBucket().isEmpty() || request.getReadOnly())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "only a key for one bucket that is not read-only has options for versions and retention");
+    }
     if (request.getLifetimeMillis() < 0 || request.getLifetimeMillis() > MAX_LIFETIME.toMillis()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "an access key expires within 100 years, or never");
@@ -231,7 +248,11 @@ public final class AccessKeysService extends AccessKeysGrpc.AccessKeysImplBase {
 
   private AccessKey.Builder describe(AccessKeyRecord key) {
     CreateAccessKeyRequest settings = key.getSettings();
+    KeyScope scope = KeyScope.of(key);
+    boolean writesOneBucket = !scope.bucket().isEmpty() && !scope.isReadOnly();
     return AccessKey.newBuilder()
+        .setMayDeleteVersions(writesOneBucket && scope.mayDeleteVersions())
+        .setMaySetRetention(writesOneBucket && scope.maySetRetention())
         .setAccessKeyId(key.getId())
         .setUser(settings.getUser())
         .setReadOnly(settings.getReadOnly())

@@ -62,7 +62,7 @@ public final class StoredCredentials implements Credentials {
       return null;
     }
     CreateAccessKeyRequest settings = key.getSettings();
-    KeyScope scope = KeyScope.of(settings);
+    KeyScope scope = KeyScope.of(key);
     return new Credential(
         new Identity(settings.getUser(), accessKeyId, scope, key.getEncryptedSecret()),
         secretKeys.secretKeyOf(key));

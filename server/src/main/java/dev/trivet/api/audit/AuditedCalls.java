@@ -97,9 +97,9 @@ final class AuditedCalls {
     add(
         NEVER,
         "trivet.console.v1.BucketSettings",
-        "GetBucket GetPolicy GetLifecycle GetEventRules");
+        "GetDocument GetBucket GetPolicy GetLifecycle GetEventRules");
     add(ALWAYS, "trivet.console.v1.BucketSettings", "SetPolicy SetLifecycle SetEventRules");
-    add(ALWAYS, "trivet.console.v1.BucketSettings", "SetVersioning SetQuota");
+    add(ALWAYS, "trivet.console.v1.BucketSettings", "SetVersioning SetQuota SetDocument");
     add(NEVER, "trivet.monitor.v1.Monitor", "GetHistory GetEvents GetDiagnostics");
     add(NEVER, "trivet.volumes.v1.VolumeSnapshots", "List");
     add(ALWAYS, "trivet.volumes.v1.VolumeSnapshots", "Create Delete Rollback");

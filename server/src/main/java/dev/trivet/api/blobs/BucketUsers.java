@@ -51,7 +51,7 @@ final class BucketUsers {
     long now = objects.now(rows);
     for (AccessKeyRecord key : AccessKeyTable.all(rows)) {
       String user = key.getSettings().getUser();
-      KeyScope scope = KeyScope.of(key.getSettings());
+      KeyScope scope = KeyScope.of(key);
       BucketAccess access = objects.access(rows, Requester.user(user));
       if (scope.coversBucket(bucket.getName())
           && AccessKeyTable.obstacle(rows, key, now) == null

@@ -7,6 +7,7 @@ import dev.trivet.api.blobs.PolicyContext;
 import dev.trivet.api.blobs.Requester;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.s3.buckets.LifecycleRules;
+import dev.trivet.api.s3.buckets.RulesJson;
 import dev.trivet.api.s3.errors.S3Exception;
 import dev.trivet.api.s3.policy.AccessRequest;
 import dev.trivet.api.s3.policy.BucketPolicy;
@@ -14,6 +15,7 @@ import dev.trivet.api.s3.policy.MalformedPolicyException;
 import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.api.webhooks.EventRules;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.blobs.BucketConfig;
 import dev.trivet.proto.blobs.BucketConfig.Kind;
 import dev.trivet.proto.blobs.ConfigureBucket;
@@ -21,6 +23,7 @@ import dev.trivet.proto.blobs.LifecycleRule;
 import dev.trivet.proto.blobs.ObjectCommand;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.console.BucketDetails;
+import dev.trivet.proto.console.BucketDocument;
 import dev.trivet.proto.console.BucketLifecycle;
 import dev.trivet.proto.console.BucketPolicyDocument;
 import dev.trivet.proto.console.BucketQuota;
@@ -151,6 +154,56 @@ public final class BucketSettingsService extends BucketSettingsGrpc.BucketSettin
 
   private static BucketLifecycle lifecycle(String bucket, List<LifecycleRule> rules) {
     return BucketLifecycle.newBuilder().setBucket(bucket).addAllRules(rules).build();
+  }
+
+  @Override
+  public void getDocument(BucketDocument request, StreamObserver<BucketDocument> observer) {
+    Calls.answer(observer, () -> request.toBuilder().setJson(document(request)).build());
+  }
+
+  private String document(BucketDocument request) {
+    String bucket = request.getBucket();
+    BucketConfig stored =
+        switch (request.getKind()) {
+          case POLICY -> authorize(bucket, S3Action.GET_BUCKET_POLICY, Kind.POLICY).stored();
+          case CORS -> authorize(bucket, S3Action.GET_BUCKET_CORS, Kind.CORS).stored();
+          case LIFECYCLE ->
+              authorize(bucket, S3Action.GET_LIFECYCLE_CONFIGURATION, Kind.LIFECYCLE).stored();
+          case UNRECOGNIZED -> throw unknownKind();
+        };
+    return request.getKind() == BucketDocument.Kind.POLICY || stored.getSerializedSize() == 0
+        ? stored.getDocument().toStringUtf8()
+        : RulesJson.write(stored, request.getKind() == BucketDocument.Kind.CORS);
+  }
+
+  @Override
+  public void setDocument(BucketDocument request, StreamObserver<BucketDocument> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          switch (request.getKind()) {
+            case POLICY -> setPolicy(request.getBucket(), request.getJson());
+            case CORS -> setRules(request, S3Action.PUT_BUCKET_CORS, Kind.CORS);
+            case LIFECYCLE ->
+                setRules(request, S3Action.PUT_LIFECYCLE_CONFIGURATION, Kind.LIFECYCLE);
+            case UNRECOGNIZED -> throw unknownKind();
+          }
+          return request;
+        });
+  }
+
+  private void setRules(BucketDocument request, S3Action action, Kind kind) {
+    Requester requester = authorize(request.getBucket(), action);
+    String json = request.getJson();
+    store(
+        requester,
+        request.getBucket(),
+        kind,
+        json.isEmpty() ? null : RulesJson.read(json, kind == Kind.CORS));
+  }
+
+  private static TrivetException unknownKind() {
+    return ErrorCode.INVALID_ARGUMENT.exception("unknown kind of bucket setting");
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.trivet.api.gateway;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.trivet.api.edge.RequestMemory;
+import dev.trivet.errors.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /** Decoders of JSON bodies. */
@@ -18,6 +19,9 @@ final class JsonRequests {
   /** A request, and the heap that it takes. */
   private record Parsed(Message request, long bytes) {
     static Parsed of(ByteString json, Message prototype) {
+      if (!json.isValidUtf8()) {
+        throw ErrorCode.INVALID_ARGUMENT.exception("invalid JSON request: it is not UTF-8 text");
+      }
       long values = JsonCount.values(json);
       long size = json.size();
       return new Parsed(

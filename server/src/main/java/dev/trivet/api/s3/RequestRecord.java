@@ -64,7 +64,9 @@ final class RequestRecord {
   /** The operation of a request that was rejected before it was routed. */
   private @Nullable Operation intended(Routes routes) {
     try {
-      return target == null ? null : routes.find(exchange.method(), target);
+      return target == null
+          ? null
+          : routes.find(exchange.method(), target, /* isS3Client= */ false);
     } catch (S3Exception _) {
       return null;
     }

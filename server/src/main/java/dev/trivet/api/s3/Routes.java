@@ -28,8 +28,9 @@ import java.util.regex.Pattern;
 
 /**
  * Selects a request's operation by its method and subresource. A write never ignores an unknown
- * query parameter: {@code PUT /bucket/key?unknown} must not overwrite the key. A read does, because
- * links carry parameters of their own, as in {@code font.woff2?1700000000}.
+ * query parameter: {@code PUT /bucket/key?unknown} must not overwrite the key. Nor does the read of
+ * an S3 client ignore an unknown subresource, which is a name without a value. That of a browser
+ * does, because links carry parameters of their own, as in {@code font.woff2?download}.
  */
 final class Routes {
   /** Query parameters that qualify an operation rather than select one. */
@@ -37,15 +38,18 @@ final class Routes {
       Pattern.compile(
           "prefix|delimiter|marker|max-(keys|uploads|parts|buckets)|encoding-type|list-type"
               + "|continuation-token|start-after|fetch-owner|bucket-region|versionId|partNumber"
+              + "|annotation-prefix"
               + "|(key|version-id|upload-id|part-number)-marker|response-.*|[xX]-.*");
 
   /** The subresources of Amazon S3 that are not implemented. */
   private static final Pattern UNIMPLEMENTED =
       Pattern.compile(
-          "abac|accelerate|analytics|encryption|intelligent-tiering|inventory|logging"
-              + "|metadata(Configuration|InventoryTable|JournalTable|Table)|metrics"
-              + "|ownershipControls|publicAccessBlock|renameObject|replication|requestPayment"
+          "abac|accelerate|analytics|default-storage-class|encryption|intelligent-tiering|inventory"
+              + "|logging|metadata(AnnotationTable|Configuration|InventoryTable|JournalTable|Table)"
+              + "|metrics|ownershipControls|part|publicAccessBlock|renameObject|replication|requestPayment"
               + "|restore|select|session|torrent|website");
+
+  private static final Pattern ANY_SUBRESOURCE = Pattern.compile("[a-zA-Z].*");
 
   /** The writes that can address one version of an object. */
   private static final Pattern VERSIONED_WRITE =
@@ -111,6 +115,7 @@ final class Routes {
     object("PUT", "retention", admin("PutObjectRetention", ObjectSettings::putRetention));
     object("GET", "legal-hold", plain("GetObjectLegalHold", ObjectSettings::getLegalHold));
     object("PUT", "legal-hold", admin("PutObjectLegalHold", ObjectSettings::putLegalHold));
+    object("GET", "annotation", plain("ListObjectAnnotations", ObjectSettings::getAnnotations));
     object("GET", "acl", plain("GetObjectAcl", Acls::get));
     object("PUT", "acl", plain("PutObjectAcl", Acls::put));
   }
@@ -129,9 +134,14 @@ final class Routes {
     return call -> (call.headers().get(Copies.SOURCE) == null ? upload : copy).accept(call);
   }
 
-  /** Throws {@code NotImplemented} or {@code MethodNotAllowed} if there is no such operation. */
-  Operation find(String method, RequestTarget target) {
-    String subresource = subresource(method, target.query());
+  /**
+   * Throws {@code NotImplemented} or {@code MethodNotAllowed} if there is no such operation.
+   *
+   * @param isS3Client whether the request is signed, or comes from an SDK
+   */
+  Operation find(String method, RequestTarget target, boolean isS3Client) {
+    String subresource =
+        subresource(method, target.query(), isS3Client ? ANY_SUBRESOURCE : UNIMPLEMENTED);
     if (target.bucket().isEmpty()) {
       if (!method.equals("GET") || !subresource.isEmpty()) {
         throw (method.equals("POST") ? S3Error.NOT_IMPLEMENTED : S3Error.METHOD_NOT_ALLOWED)
@@ -162,7 +172,7 @@ final class Routes {
     }
   }
 
-  private String subresource(String method, Map<String, String> query) {
+  private String subresource(String method, Map<String, String> query, Pattern rejectedInRead) {
     String found = "";
     for (Map.Entry<String, String> parameter : query.entrySet()) {
       String name = parameter.getKey();
@@ -171,9 +181,9 @@ final class Routes {
           throw S3Error.INVALID_ARGUMENT.exception("The query has both " + found + " and " + name);
         }
         found = name;
-      } else if (isRead(method)
-          ? parameter.getValue().isEmpty() && UNIMPLEMENTED.matcher(name).matches()
-          : !PARAMETER.matcher(name).matches()) {
+      } else if (!PARAMETER.matcher(name).matches()
+          && (!isRead(method)
+              || (parameter.getValue().isEmpty() && rejectedInRead.matcher(name).matches()))) {
         throw S3Error.NOT_IMPLEMENTED.exception("The subresource " + name + " is not implemented");
       }
     }

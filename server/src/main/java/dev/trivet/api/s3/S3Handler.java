@@ -95,7 +95,9 @@ final class S3Handler implements Consumer<Exchange> {
     cors.addHeaders(exchange, target.bucket());
     Authenticated sender = backend.authenticator().authenticate(head(exchange, target));
     S3Call call = new S3Call(backend, exchange, target, sender);
-    Operation operation = routes.find(method, target);
+    boolean isS3Client =
+        !sender.identity().isAnonymous() || exchange.headers().contains("amz-sdk-invocation-id");
+    Operation operation = routes.find(method, target, isS3Client);
     record.routed(operation, call);
     call.headers().requireSupported(!Routes.isRead(method));
     if (Utf8.encodedLength(target.key()) > MAX_KEY_BYTES) {

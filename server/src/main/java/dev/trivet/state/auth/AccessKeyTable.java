@@ -197,6 +197,9 @@ public final class AccessKeyTable {
           key.toBuilder()
               .setCreatedMillis(context.timeMillis())
               .setIsUnconfirmed(isUnconfirmed)
+              .setProtectsVersions(
+                  !key.getSettings().getBucket().isEmpty()
+                      && FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_8)
               .build();
       write(context, stored);
     }

@@ -50,7 +50,8 @@ final class AccessKeysTest {
     AccessKey key = root.create(of("key owner").setReadOnly(true).setBucketPrefix("logs-").build());
 
     Identity identity =
-        new Identity("key owner", key.getAccessKeyId(), new KeyScope(true, "logs-", ""));
+        new Identity(
+            "key owner", key.getAccessKeyId(), new KeyScope(true, "logs-", "", true, true));
     for (ApiNode node : cluster.nodes.nodes) {
       assertThat(find(node, key)).isEqualTo(new Credential(identity, key.getSecretAccessKey()));
     }

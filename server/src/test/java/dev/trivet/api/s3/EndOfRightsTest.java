@@ -30,6 +30,7 @@ import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 
 /** A right ends with its reason, in every API. */
 @Timeout(240)
@@ -305,6 +307,50 @@ final class EndOfRightsTest {
                 """));
     setHold(writer, "OFF");
     assertThat(holdStatus()).isEqualTo("OFF");
+  }
+
+  @Test
+  void aKeyForOneBucketDestroysNoVersionAndSetsNoRetentionWithoutItsOption() {
+    rootS3.createBucket(create -> create.bucket("kept").objectLockEnabledForBucket(true));
+    CreateAccessKeyRequest plain = CreateAccessKeyRequest.newBuilder().setBucket("kept").build();
+    S3Client application = node.clientOf(createKey(plain.toBuilder()));
+    S3Client deleting = node.clientOf(createKey(plain.toBuilder().setMayDeleteVersions(true)));
+    S3Client locking = node.clientOf(createKey(plain.toBuilder().setMaySetRetention(true)));
+    String version =
+        application.putObject(put -> put.bucket("kept").key("k"), RequestBody.empty()).versionId();
+    application.deleteObject(delete -> delete.bucket("kept").key("k"));
+    Consumer<S3Client> destroy =
+        s3 -> s3.deleteObject(delete -> delete.bucket("kept").key("k").versionId(version));
+    Consumer<S3Client> lock =
+        s3 ->
+            s3.putObject(
+                put ->
+                    put.bucket("kept")
+                        .key("l")
+                        .objectLockMode("COMPLIANCE")
+                        .objectLockRetainUntilDate(Instant.now().plusSeconds(600)),
+                RequestBody.empty());
+
+    assertThat(List.of(application, locking))
+        .allMatch(s3 -> errorOf(() -> destroy.accept(s3)).equals(DENIED));
+    assertThat(List.of(application, deleting))
+        .allMatch(s3 -> errorOf(() -> lock.accept(s3)).equals(DENIED));
+    assertThat(
+            application
+                .deleteObjects(delete ->
+                    delete
+                        .bucket("kept")
+                        .delete(all ->
+                            all.objects(
+                                ObjectIdentifier.builder().key("k").versionId(version).build())))
+                .errors())
+        .hasSize(1);
+
+    destroy.accept(deleting);
+    lock.accept(locking);
+    assertThat(rootS3.listObjectVersions(list -> list.bucket("kept")).versions())
+        .map(each -> each.key())
+        .containsExactly("l");
   }
 
   private static void setHold(S3Client client, String status) {

@@ -158,6 +158,7 @@ final class EveryCallTest {
     add(Rule.CLOSED, "Webhooks", "GetEventRules SetEventRules");
     add(Rule.CLOSED, "BucketSettings", "GetBucket GetPolicy SetPolicy GetLifecycle SetLifecycle");
     add(Rule.CLOSED, "BucketSettings", "GetEventRules SetEventRules SetVersioning SetQuota");
+    add(Rule.CLOSED, "BucketSettings", "GetDocument SetDocument");
     add(Rule.CLOSED, "Monitor", "GetDiagnostics");
     add(Rule.CLOSED, "Backups", "UpdateRun ReadRows ReadExtent ReadExtents FindMissing");
     add(Rule.CLOSED, "Backups", "WriteExtent ListHistory Restore");
@@ -184,7 +185,7 @@ final class EveryCallTest {
                   + " GetBucketPolicy GetBucketPolicyStatus GetBucketTagging GetBucketNotification GetBucketAcl PutBucketAcl"
                   + " GetObject HeadObject GetObjectAttributes PutObject DeleteObject CreateMultipartUpload UploadPart"
                   + " CompleteMultipartUpload AbortMultipartUpload ListParts GetObjectTagging PutObjectTagging"
-                  + " DeleteObjectTagging GetObjectRetention PutObjectRetention GetObjectLegalHold PutObjectLegalHold"
+                  + " DeleteObjectTagging GetObjectRetention ListObjectAnnotations GetObjectLegalHold PutObjectLegalHold"
                   + " GetObjectAcl PutObjectAcl")
               .split(" ", -1));
 
@@ -193,7 +194,7 @@ final class EveryCallTest {
       Set.of(
           ("DeleteBucket PutBucketVersioning PutObjectLockConfiguration PutBucketLifecycle DeleteBucketLifecycle"
                   + " PutBucketCors DeleteBucketCors PutBucketPolicy DeleteBucketPolicy PutBucketTagging"
-                  + " DeleteBucketTagging PutBucketNotification")
+                  + " DeleteBucketTagging PutBucketNotification PutObjectRetention")
               .split(" ", -1));
 
   /** Bodies that are parsed before their request is authorized. */

@@ -10,6 +10,7 @@ import dev.trivet.api.s3.http.RawConnection.Response;
 import dev.trivet.proto.etcd.KVGrpc;
 import dev.trivet.proto.etcd.PutRequest;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -208,6 +209,62 @@ final class S3RawRequestsTest {
     assertThat(request("GET", "?1700000000", "").body()).contains("<Key>font</Key>");
     for (String path : List.of("/font?torrent", "?website", "?encryption=", "?metrics&id=1")) {
       assertThat(request("GET", path, "").summary()).as(path).isEqualTo("501 NotImplemented");
+    }
+  }
+
+  @Test
+  void aSubresourceThatAmazonAddsLaterIsNotTakenForThePlainRead() throws IOException {
+    request("PUT", "/k", "text");
+
+    assertThat(
+            S3Node.errorOf(() ->
+                node.client()
+                    .getObjectAsBytes(get ->
+                        get.bucket(bucket)
+                            .key("k")
+                            .overrideConfiguration(
+                                call -> call.putRawQueryParameter("novelty", "")))))
+        .isEqualTo("501 NotImplemented");
+    assertThat(request("GET", "/k?novelty", "", "amz-sdk-invocation-id: 1").summary())
+        .isEqualTo("501 NotImplemented");
+  }
+
+  @Test
+  void anObjectHasNoAnnotationsAndIsCopiedWithoutThem() throws IOException {
+    request("PUT", "/k", "text");
+    String source = "x-amz-copy-source: " + bucket + "/k";
+
+    assertThat(
+            request("PUT", "/copy", "", source, "x-amz-object-annotation-directive: EXCLUDE")
+                .summary())
+        .isEqualTo("200");
+    assertThat(
+            node.client().listObjectAnnotations(list -> list.bucket(bucket).key("k")).annotations())
+        .isEmpty();
+    assertThat(request("GET", "/k?annotation&annotationName=a", "").summary())
+        .isEqualTo("404 NoSuchAnnotation");
+  }
+
+  @Test
+  void aPolicyOrAFormInAnotherEncodingIsRejected() throws IOException {
+    String policy =
+        """
+        {"Statement": [{"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject",
+          "Resource": "arn:aws:s3:::%s/Verträge/*"}]}
+        """
+            .formatted(bucket);
+    String form =
+        "--cut\r\nContent-Disposition: form-data; name=\"key\"\r\n\r\nVerträge\r\n--cut--";
+
+    assertThat(sendLatin1("PUT /" + bucket + "?policy", policy))
+        .contains("MalformedPolicy", "not UTF-8");
+    assertThat(sendLatin1("POST /" + bucket, form, FORM)).contains("not UTF-8");
+  }
+
+  private String sendLatin1(String target, String text, String... headers) throws IOException {
+    byte[] body = text.getBytes(StandardCharsets.ISO_8859_1);
+    try (RawConnection client = new RawConnection(node.port())) {
+      return client.sendHead(target, body.length, headers).send(body).read().body();
     }
   }
 

@@ -12,6 +12,7 @@ import dev.trivet.api.s3.policy.S3Action;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.accesskeys.AccessKeyRecord;
 import dev.trivet.proto.blobs.ObjectName;
+import dev.trivet.proto.blobs.Versioning;
 import dev.trivet.proto.log.BucketRecord;
 import dev.trivet.state.auth.AccessKeyTable;
 import dev.trivet.state.auth.BucketAccess;
@@ -81,6 +82,7 @@ public final class S3Authorizer {
       }
       return requester;
     }
+    requireVersionRights(identity.scope(), action, bucket);
     boolean isPermitted = !identity.isAnonymous() && permits(access, action, bucket);
     if (action.isOnPolicy() && isPermitted && access.mayAdminister(bucket)) {
       return requester;
@@ -140,6 +142,19 @@ public final class S3Authorizer {
         && (request.action().level() == S3Action.Level.ADMINISTER
             || request.action() == S3Action.DELETE_BUCKET)) {
       throw S3AuthException.accessDenied("The access key is only for the bucket's objects.");
+    }
+  }
+
+  /** Tools also delete by version id where there are no old versions. */
+  private static void requireVersionRights(KeyScope scope, S3Action action, BucketRecord bucket) {
+    if (action == S3Action.DELETE_OBJECT_VERSION
+        && !scope.mayDeleteVersions()
+        && bucket.getVersioning() != Versioning.UNVERSIONED) {
+      throw S3AuthException.accessDenied(
+          "The access key was created without --allow-delete-versions.");
+    }
+    if (action == S3Action.PUT_OBJECT_RETENTION && !scope.maySetRetention()) {
+      throw S3AuthException.accessDenied("The access key was created without --allow-retention.");
     }
   }
 

@@ -110,28 +110,24 @@ public final class BucketConfigs {
     BucketConfig config =
         call.read(
             S3Action.GET_BUCKET_POLICY_STATUS, reader -> reader.config(call.bucket(), Kind.POLICY));
-    boolean isPublic = config != null && parsePolicy(call, config.getDocument()).isPublic();
+    boolean isPublic = config != null && ImportedConfigs.isPublic(call.bucket(), config);
     call.respond(XmlWriter.document("PolicyStatus").add("IsPublic", isPublic));
   }
 
   public static void putPolicy(S3Call call) {
     ObjectWriter writer = call.writer(S3Action.PUT_BUCKET_POLICY);
     ByteString json = call.readBody(BodyChecks.of(call.headers()), ByteString::copyFrom);
-    var _ = parsePolicy(call, json);
+    try {
+      var _ = BucketPolicy.parse(json, call.bucket());
+    } catch (MalformedPolicyException e) {
+      throw S3Error.MALFORMED_POLICY.exception(String.valueOf(e.getMessage()));
+    }
     set(call, writer, Kind.POLICY, document(json));
     call.respond(204);
   }
 
   public static void deletePolicy(S3Call call) {
     delete(call, S3Action.DELETE_BUCKET_POLICY, Kind.POLICY);
-  }
-
-  private static BucketPolicy parsePolicy(S3Call call, ByteString json) {
-    try {
-      return BucketPolicy.parse(json.toStringUtf8(), call.bucket());
-    } catch (MalformedPolicyException e) {
-      throw S3Error.MALFORMED_POLICY.exception(String.valueOf(e.getMessage()));
-    }
   }
 
   private static BucketConfig document(ByteString bytes) {

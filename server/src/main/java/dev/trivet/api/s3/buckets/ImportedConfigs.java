@@ -38,7 +38,7 @@ public final class ImportedConfigs {
     try {
       return switch (kind) {
         case POLICY -> {
-          var _ = BucketPolicy.parse(document.toStringUtf8(), bucket);
+          var _ = BucketPolicy.parse(document, bucket);
           yield of(document);
         }
         case CORS -> {

@@ -25,12 +25,13 @@ public record RequestHeaders(Map<String, String> values) {
   private static final Pattern KNOWN =
       Pattern.compile(
           "x-amz-(meta-.*|acl|algorithm|api-version|bucket-object-lock-(enabled|token)"
-              + "|bypass-governance-retention|cf-id"
+              + "|bucket-namespace|bypass-governance-retention|cf-id"
               + "|checksum-(algorithm|mode|type|crc32|crc32c|crc64nvme|sha1|sha256)"
               + "|confirm-remove-self-bucket-access|content-sha256"
               + "|copy-source(-range|-if-(match|none-match|modified-since|unmodified-since))?"
               + "|credential|date|decoded-content-length|expires|(source-)?expected-bucket-owner"
-              + "|if-match-(size|last-modified-time)|(metadata|tagging)-directive|mp-object-size"
+              + "|if-match-(size|last-modified-time)"
+              + "|(metadata|tagging|object-annotation)-directive|mp-object-size|skip-destination-validation"
               + "|object-lock-(mode|retain-until-date|legal-hold)|object-ownership|request-payer"
               + "|sdk-checksum-algorithm|security-token|signature|signedheaders|storage-class"
               + "|tagging|te|trailer|transition-default-minimum-object-size|user-agent)");
@@ -94,6 +95,7 @@ public record RequestHeaders(Map<String, String> values) {
     }
     if (isWrite) {
       CannedAcls.requireSupported(this);
+      requireOneOf("x-amz-bucket-namespace", Set.of("global"));
       requireOneOf("x-amz-object-ownership", Set.of("BucketOwnerEnforced"));
       // Asks for less durability than every object gets.
       requireOneOf("x-amz-storage-class", Set.of("STANDARD", "REDUCED_REDUNDANCY"));

@@ -51,6 +51,7 @@ public enum S3Error {
       "NoSuchObjectLockConfiguration",
       404,
       "The specified object does not have an object lock configuration"),
+  NO_SUCH_ANNOTATION("NoSuchAnnotation", 404, "The specified annotation does not exist"),
   NO_SUCH_TAG_SET("NoSuchTagSet", 404, "The tag set does not exist"),
   NO_SUCH_VERSION("NoSuchVersion", 404, "The specified version does not exist"),
   NOT_IMPLEMENTED(

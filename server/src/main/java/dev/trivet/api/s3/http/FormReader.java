@@ -137,7 +137,7 @@ public final class FormReader {
       count(n);
       text.write(piece, 0, n);
     }
-    return text.toString(StandardCharsets.UTF_8);
+    return decode(text);
   }
 
   /** The closing delimiter's two dashes count as a line, as a line break after them is optional. */
@@ -154,10 +154,19 @@ public final class FormReader {
       count(1);
       byte b = buffer[start++];
       if (b == '\n') {
-        return line.toString(StandardCharsets.UTF_8).strip();
+        return decode(line).strip();
       }
       line.write(b);
     }
+  }
+
+  private static String decode(ByteArrayOutputStream bytes) {
+    String text = UriText.utf8(bytes.toByteArray(), bytes.size());
+    if (text == null) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          "The form is not UTF-8 text; give it accept-charset=\"UTF-8\"");
+    }
+    return text;
   }
 
   private void count(int bytes) {

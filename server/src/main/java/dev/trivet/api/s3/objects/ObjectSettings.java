@@ -31,6 +31,21 @@ public final class ObjectSettings {
     call.respond(Tags.toXml(manifest.getTagsMap()));
   }
 
+  /** No object has annotations, because none can be stored. A copy of all properties lists them. */
+  public static void getAnnotations(S3Call call) {
+    S3Action action =
+        call.versionId().isEmpty() ? S3Action.GET_OBJECT : S3Action.GET_OBJECT_VERSION;
+    var _ = call.read(action, reader -> head(call, reader));
+    if (call.query("annotationName") != null) {
+      throw S3Error.NO_SUCH_ANNOTATION.exception();
+    }
+    call.respond(
+        XmlWriter.document("ListObjectAnnotationsOutput")
+            .add("Bucket", call.bucket())
+            .add("Key", call.key())
+            .add("AnnotationCount", 0));
+  }
+
   public static void putTagging(S3Call call) {
     if (call.identity().isAnonymous()) {
       call.requirePolicy();

@@ -1,5 +1,6 @@
 package dev.trivet.api.s3.policy;
 
+import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,6 +32,14 @@ public final class BucketPolicy {
    */
   public static BucketPolicy parse(String json, String bucket) {
     return new BucketPolicy(new PolicyParser(bucket).parse(json));
+  }
+
+  /** The same for a new policy as it was sent. A name with replaced bytes would match no key. */
+  public static BucketPolicy parse(ByteString json, String bucket) {
+    if (!json.isValidUtf8()) {
+      throw new MalformedPolicyException("The policy is not UTF-8 text; save it in that encoding");
+    }
+    return parse(json.toStringUtf8(), bucket);
   }
 
   /**

@@ -26,6 +26,9 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
   /** Fits a multi-object delete of 1,000 long keys, or a list of 10,000 parts with checksums. */
   public static final int MAX_DOCUMENT_BYTES = 2 << 20;
 
+  /** Precedes the reason in the message of {@link #malformed}. */
+  public static final String MALFORMED = "The XML is not valid: ";
+
   private static final int MAX_ELEMENTS = 50_000;
   private static final int MAX_DEPTH = 16;
 
@@ -104,7 +107,7 @@ public record XmlElement(String name, String text, List<XmlElement> children) {
 
   /** Returns a {@code MalformedXML} error that gives the reason. */
   public static S3Exception malformed(String reason) {
-    return S3Error.MALFORMED_XML.exception("The XML is not valid: " + reason);
+    return S3Error.MALFORMED_XML.exception(MALFORMED + reason);
   }
 
   /** All children with this name. */

@@ -1,9 +1,11 @@
 package dev.trivet.cli.auth;
 
+import com.google.common.net.HostAndPort;
 import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.proto.accesskeys.AccessKey;
 import dev.trivet.proto.accesskeys.CreateAccessKeyRequest;
 import dev.trivet.proto.accesskeys.ImportAccessKeyRequest;
@@ -11,6 +13,7 @@ import dev.trivet.proto.accesskeys.ListAccessKeysResponse;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -39,8 +42,12 @@ public final class AccessKeyCommand {
         () -> key,
         () -> List.of(key.getAccessKeyId(), key.getSecretAccessKey()),
         () -> {
-          output.line("AWS_ACCESS_KEY_ID=" + key.getAccessKeyId());
-          output.line("AWS_SECRET_ACCESS_KEY=" + key.getSecretAccessKey());
+          ClientConfiguration.s3Variables(
+                  s3Endpoint(connection, key.getS3Port()),
+                  connection.authority(),
+                  key.getAccessKeyId(),
+                  key.getSecretAccessKey())
+              .forEach((name, value) -> output.line(name + "=" + value));
           output.hint("Save the secret key now: it cannot be shown again.");
           if (key.getStatus() == AccessKey.Status.UNPROTECTED) {
             output.hint(
@@ -132,6 +139,15 @@ public final class AccessKeyCommand {
     output.done("deleted access key " + id);
   }
 
+  /** The S3 port has the same TLS settings as the client port. Null if the node has none. */
+  private static @Nullable String s3Endpoint(Connection connection, int port) {
+    String host = HostAndPort.fromString(connection.endpoints().getFirst()).getHost();
+    return port == 0
+        ? null
+        : (connection.sslContext() == null ? "http://" : "https://")
+            + HostAndPort.fromParts(host, port);
+  }
+
   private static Table table(List<AccessKey> keys, boolean hasAuthentication) {
     Table table =
         new Table(
@@ -148,7 +164,9 @@ public final class AccessKeyCommand {
       table.row(
           key.getAccessKeyId(),
           key.getUser(),
-          key.getReadOnly() ? "read" : "read-write",
+          (key.getReadOnly() ? "read" : "read-write")
+              + (key.getMayDeleteVersions() ? ",delete-versions" : "")
+              + (key.getMaySetRetention() ? ",retention" : ""),
           key.getBucket().isEmpty() ? key.getBucketPrefix() + "*" : key.getBucket(),
           time(key.getCreatedMillis()),
           time(key.getExpiresMillis()),

@@ -25,6 +25,16 @@ final class AccessKeySettings implements CommandScoped {
   private boolean isReadOnly;
 
   @Option(
+      names = "--allow-delete-versions",
+      description = "With --bucket: the key can also destroy old versions.")
+  private boolean mayDeleteVersions;
+
+  @Option(
+      names = "--allow-retention",
+      description = "With --bucket: the key can also lock objects for a time.")
+  private boolean maySetRetention;
+
+  @Option(
       names = "--bucket-prefix",
       paramLabel = "PREFIX",
       description = "The key is valid only for buckets whose names start with this.")
@@ -52,6 +62,8 @@ final class AccessKeySettings implements CommandScoped {
         .setBucket(bucket == null ? "" : bucket)
         .setLifetimeMillis(lifetimeMillis)
         .setReadOnly(isReadOnly)
+        .setMayDeleteVersions(mayDeleteVersions)
+        .setMaySetRetention(maySetRetention)
         .setBucketPrefix(bucketPrefix)
         .setDescription(description)
         .build();

@@ -18,6 +18,9 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       BlobUpdateCommand.AsBucketUpdate.class,
       BucketRmCommand.class,
+      BucketDocumentCommand.Policy.class,
+      BucketDocumentCommand.Cors.class,
+      BucketDocumentCommand.Lifecycle.class,
       BucketEventsCommand.class,
       BucketImportCommand.class
     })

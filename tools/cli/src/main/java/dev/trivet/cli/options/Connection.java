@@ -12,6 +12,7 @@ import dev.trivet.proto.etcd.AuthenticateRequest;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -104,6 +105,11 @@ public final class Connection {
             .deadline(Duration.ofMillis(Math.round(timeoutSeconds * 1_000)));
     tls.apply(client);
     return client;
+  }
+
+  /** The file with the trusted CAs; null if it is the system's, or without TLS. */
+  public @Nullable Path authority() {
+    return tls.authority();
   }
 
   /** The TLS settings, for HTTP requests that need no login; null without TLS. */

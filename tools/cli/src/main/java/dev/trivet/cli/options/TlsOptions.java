@@ -44,4 +44,8 @@ final class TlsOptions {
       client.trust(authority);
     }
   }
+
+  @Nullable Path authority() {
+    return authority;
+  }
 }

@@ -69,12 +69,32 @@ public final class ClientConfiguration {
    * Writes the variables of the AWS tools next to the settings file, in the form of a shell script.
    */
   public static Path writeS3(Path settings, String host, int port, String id, String secretKey) {
+    Map<String, String> variables =
+        s3Variables(
+            "https://" + host + ":" + port, settings.resolveSibling("ca.pem"), id, secretKey);
+    return writePrivate(settings.resolveSibling("s3.env"), exports(variables));
+  }
+
+  /**
+   * The environment of an S3 client; what is null is left out. The CA is not in {@code
+   * AWS_CA_BUNDLE}, with which many Go programs fail, so each family of clients gets its own
+   * variable.
+   */
+  public static Map<String, String> s3Variables(
+      @Nullable String endpoint, @Nullable Path authority, String id, String secretKey) {
     Map<String, String> variables = new LinkedHashMap<>();
-    variables.put("AWS_ENDPOINT_URL", "https://" + host + ":" + port);
-    variables.put("AWS_CA_BUNDLE", settings.resolveSibling("ca.pem").toString());
     variables.put("AWS_ACCESS_KEY_ID", id);
     variables.put("AWS_SECRET_ACCESS_KEY", secretKey);
-    return writePrivate(settings.resolveSibling("s3.env"), exports(variables));
+    if (endpoint != null) {
+      variables.put("AWS_ENDPOINT_URL", endpoint);
+      variables.put("AWS_REGION", "us-east-1");
+    }
+    if (authority != null) {
+      for (String name : List.of("SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS")) {
+        variables.put(name, authority.toAbsolutePath().toString());
+      }
+    }
+    return variables;
   }
 
   /** Writes the certificate for browsers and system trust stores next to the settings file. */

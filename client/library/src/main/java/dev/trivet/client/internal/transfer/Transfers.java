@@ -13,6 +13,8 @@ import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.ObjectResult;
 import dev.trivet.proto.blobs.TransferStep;
 import dev.trivet.proto.blobs.UpdateObject;
+import dev.trivet.proto.console.BucketDocument;
+import dev.trivet.proto.console.BucketSettingsGrpc;
 import dev.trivet.proto.transfers.ImportConfigRequest;
 import dev.trivet.proto.transfers.ImportConfigResponse;
 import dev.trivet.proto.transfers.TransferPutRequest;
@@ -21,7 +23,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 
-/** The service Transfers. All methods block, are thread-safe, and throw {@link TrivetException}. */
+/**
+ * The service Transfers, and the documents of buckets. All methods block, are thread-safe, and
+ * throw {@link TrivetException}.
+ */
 public final class Transfers {
   private static final int MESSAGE_BYTES = 256 << 10;
   private static final Duration STALL_LIMIT = Duration.ofSeconds(30);
@@ -43,6 +48,15 @@ public final class Transfers {
 
   public void update(UpdateObject request) {
     attempts.writeIdempotent(TransfersGrpc.getUpdateObjectMethod(), request);
+  }
+
+  /** The bucket's document of the request's kind. */
+  public BucketDocument document(BucketDocument request) {
+    return attempts.read(BucketSettingsGrpc.getGetDocumentMethod(), request);
+  }
+
+  public void setDocument(BucketDocument document) {
+    attempts.writeIdempotent(BucketSettingsGrpc.getSetDocumentMethod(), document);
   }
 
   public ImportConfigResponse importConfig(ImportConfigRequest request) {
