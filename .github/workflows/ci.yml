@@ -29,10 +29,12 @@ jobs:
       # The tests mount FUSE and start Docker daemons, whose data cannot be on the container's overlay file system.
       options: --privileged --init --volume /tmp --volume /var/tmp
     steps:
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates curl git libatomic1 libc6-dev procps unzip
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git libatomic1 libc6-dev procps unzip
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: ./.github/actions/toolchain
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/prepare-cgroups && .ci/run ${{ matrix.stages }}
         env:

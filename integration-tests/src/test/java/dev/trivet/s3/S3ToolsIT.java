@@ -144,6 +144,17 @@ final class S3ToolsIT {
   }
 
   @Test
+  void awsSdkForJavaScript() throws Exception {
+    Path node = ForeignProgram.AWS_SDK_NODE.require();
+    run(
+        1,
+        "/usr/bin/env",
+        "NODE_PATH=" + node.resolveSibling("../node_modules"),
+        node.toString(),
+        SCRIPTS.resolve("javascript.cjs").toString());
+  }
+
+  @Test
   void rclone() throws Exception {
     runScript(ForeignProgram.RCLONE, "rclone.sh", 1);
   }

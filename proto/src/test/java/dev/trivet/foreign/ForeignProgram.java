@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Assumptions;
  * not have is left out there, too; CONTRIBUTING.md says how to install it.
  */
 public enum ForeignProgram {
-  AWS("aws", "awscli"),
+  AWS("aws", "awscli", Source.CONDA_FORGE),
+  /** Node.js, in the directory that has the AWS SDK for JavaScript. */
+  AWS_SDK_NODE("/opt/s3-clients/bin/node", "s3-clients", Source.CI_INSTALL),
   BUSYBOX("/bin/busybox", "busybox-static"),
   CADDY("caddy", "caddy"),
   CEPH("ceph", "ceph-common"),
@@ -59,7 +61,7 @@ public enum ForeignProgram {
   RADOSGW("radosgw", "radosgw"),
   RADOSGW_ADMIN("radosgw-admin", "ceph-common"),
   PROFTPD("proftpd", "proftpd-core proftpd-mod-crypto"),
-  RCLONE("rclone", "rclone"),
+  RCLONE("rclone", "rclone", Source.CONDA_FORGE),
   RESTIC("restic", "restic"),
   S3CMD("s3cmd", "s3cmd"),
   RSYNC("rsync", "rsync"),
@@ -85,6 +87,7 @@ public enum ForeignProgram {
 
   private enum Source {
     DEBIAN("apt-get install %s"),
+    CI_INSTALL("run .ci/install, which installs %s"),
     CONDA_FORGE("micromamba create -p FOLDER -c conda-forge %s, and link it into a folder below");
 
     private final String command;
