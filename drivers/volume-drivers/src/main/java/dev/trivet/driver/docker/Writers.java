@@ -1,18 +1,18 @@
 package dev.trivet.driver.docker;
 
-import java.util.Set;
-import dev.trivet.docker.model.MountPoint;
 import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.model.ContainerSummary;
 import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerContainer;
+import dev.trivet.docker.model.MountPoint;
 import dev.trivet.errors.TrivetException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
