@@ -452,6 +452,7 @@ public final class MetadataCache {
         NamePage known = listIfKnown(inode, after);
         NamePage names = known != null ? known : loader.loadNames(inode, after);
         if (names != null) {
+          trim();
           return names;
         }
       } finally {
