@@ -38,8 +38,7 @@ final class Loader {
   private final LongSupplier committedSequence;
 
   /** For the requests in flight: the committed sequence number when each was sent, and a count. */
-  @GuardedBy("lock")
-  private final NavigableMap<Long, Integer> requests = new TreeMap<>();
+  @GuardedBy("lock") private final NavigableMap<Long, Integer> requests = new TreeMap<>();
 
   Loader(
       Object lock,

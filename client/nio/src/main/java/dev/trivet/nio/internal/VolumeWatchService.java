@@ -173,11 +173,9 @@ final class VolumeWatchService implements WatchService {
     final long directory;
     volatile Set<WatchEvent.Kind<?>> kinds = Set.of();
 
-    @GuardedBy("this")
-    private final List<Event<?>> events = new ArrayList<>();
+    @GuardedBy("this") private final List<Event<?>> events = new ArrayList<>();
 
-    @GuardedBy("this")
-    private boolean isSignalled;
+    @GuardedBy("this") private boolean isSignalled;
 
     Key(VolumePath path, long directory) {
       this.path = path;
@@ -198,8 +196,7 @@ final class VolumeWatchService implements WatchService {
     }
 
     /** Counts an event that repeats the last one of its name. */
-    @GuardedBy("this")
-    private void add(WatchEvent.Kind<?> kind, @Nullable Path name) {
+    @GuardedBy("this") private void add(WatchEvent.Kind<?> kind, @Nullable Path name) {
       int last = events.size() - 1;
       while (last >= 0 && !Objects.equals(events.get(last).name(), name)) {
         last--;
