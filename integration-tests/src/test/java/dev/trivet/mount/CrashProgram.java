@@ -70,7 +70,7 @@ final class CrashProgram {
 
   /** An fsync of a directory. */
   void syncDirectory() {
-    state.changes().syncJournal();
+    state.changes().syncQueue();
     model.drained();
     model.endStep();
   }

@@ -16,7 +16,7 @@ import dev.trivet.files.MountState;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.WriteMemory;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.GetVolumeRequest;
 import dev.trivet.proto.api.VolumesGrpc;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.content.OpenFile;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.proto.api.MutateRequest;
 import dev.trivet.proto.files.Operation;

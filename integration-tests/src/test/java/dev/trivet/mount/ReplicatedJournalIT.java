@@ -9,7 +9,7 @@ import dev.trivet.client.internal.frames.FrameConnection;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.MountState;
 import dev.trivet.files.content.OpenFile;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.frames.Frames;
 import dev.trivet.local.LocalCluster;
 import dev.trivet.local.NodeProcess;

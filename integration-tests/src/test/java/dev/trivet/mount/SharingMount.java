@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.files.MountState;
 import dev.trivet.files.cache.DirectoryName;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.locks.FileLocks;
 import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.posix.OpenFlags;

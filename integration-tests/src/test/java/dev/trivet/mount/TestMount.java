@@ -9,7 +9,7 @@ import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.files.cache.Listing;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.WriteMemory;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.session.VolumeSession;
 import dev.trivet.mount.posix.FileTypes;
 import dev.trivet.mount.requests.DirectoryStream;

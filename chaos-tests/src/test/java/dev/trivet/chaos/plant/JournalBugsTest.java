@@ -4,9 +4,9 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.trivet.files.journal.Invariant;
-import dev.trivet.files.journal.MutedLog;
-import dev.trivet.files.journal.Scenario;
+import dev.trivet.files.queue.Invariant;
+import dev.trivet.files.queue.MutedLog;
+import dev.trivet.files.queue.Scenario;
 import dev.trivet.proto.journal.JournalRecord;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,11 +35,11 @@ final class JournalBugsTest {
   private static final String HOLDER = "dev.trivet.journal.JournalHolder";
   private static final String SERVICE = "dev.trivet.journal.HolderService";
   private static final String REPLAY = "dev.trivet.journal.JournalReplay";
-  private static final String QUORUM = "dev.trivet.files.journal.AppendQuorum";
+  private static final String QUORUM = "dev.trivet.files.queue.AppendQuorum";
   private static final String JOURNALS = "dev.trivet.state.journals.Journals";
   private static final String COMMANDS = "dev.trivet.state.volumes.JournalCommands";
   private static final String SWEEPER = "dev.trivet.extents.ExtentGarbageCollector";
-  private static final String PAYLOAD = "dev.trivet.files.journal.Payload";
+  private static final String PAYLOAD = "dev.trivet.files.queue.Payload";
   private static final ClassDesc STATE = ClassDesc.of(JournalRecord.State.class.getName());
 
   @Test
@@ -276,7 +276,7 @@ final class JournalBugsTest {
 
     private final List<Edit> edits;
     private final List<String> packages =
-        new ArrayList<>(List.of("dev.trivet.journal.", "dev.trivet.files.journal.", SWEEPER));
+        new ArrayList<>(List.of("dev.trivet.journal.", "dev.trivet.files.queue.", SWEEPER));
 
     EditedClasses(List<Edit> edits) {
       super(JournalBugsTest.class.getClassLoader());

@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 /** The kinds of steps. A {@link Scenario} limits how often each occurs. */
 enum Event {

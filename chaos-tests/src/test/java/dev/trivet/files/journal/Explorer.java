@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 /** The eight invariants of ADR 6 in its order, and the two guarantees that follow from them. */
 public enum Invariant {

@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

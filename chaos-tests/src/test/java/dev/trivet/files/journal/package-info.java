@@ -5,6 +5,6 @@
  * limits them, and {@code Explorer} tries them in every order.
  */
 @NullMarked
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import org.jspecify.annotations.NullMarked;

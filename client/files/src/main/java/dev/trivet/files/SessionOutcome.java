@@ -27,7 +27,7 @@ public record SessionOutcome(
         if (file.handles > 0) {
           open.put(file.number(), file.inode().visibleAttributes());
         }
-        if (!file.isJournaled() || !state.changes().isDurable(file.sequence())) {
+        if (!file.isQueued() || !state.changes().isDurable(file.sequence())) {
           lost.add(file.number());
         }
       }

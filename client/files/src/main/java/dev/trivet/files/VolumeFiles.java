@@ -16,7 +16,7 @@ import dev.trivet.files.changes.Ownership;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import dev.trivet.files.content.VolumeSpace;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.locks.FileLocks;
 import dev.trivet.files.names.CreateRace;
 import dev.trivet.files.names.Namespace;
@@ -351,7 +351,7 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     } else {
       files.flushUnowned();
       files.awaitClosed(_ -> true);
-      state.changes().syncJournal();
+      state.changes().syncQueue();
     }
   }
 
@@ -439,7 +439,7 @@ public final class VolumeFiles implements FileSystem, FileSystemSource {
     OpenFile file = files.require(inode);
     file.mayLackDescriptor = true;
     files.flush(file, await);
-    if (sharing != null && file.isJournaled()) {
+    if (sharing != null && file.isQueued()) {
       sharing.flushed(inode);
     }
   }

@@ -3,7 +3,7 @@
  *
  * <p>Start at {@link dev.trivet.files.VolumeFiles}. It serves calls from its own {@link
  * dev.trivet.files.cache cache} and appends their {@link dev.trivet.files.changes changes} to an
- * ordered {@link dev.trivet.files.journal queue}. File data joins the queue at close, at fsync, or
+ * ordered {@link dev.trivet.files.queue queue}. File data joins the queue at close, at fsync, or
  * after a few seconds. After a crash the volume holds a prefix of the queue, which includes
  * everything that was fsynced. With durability {@code close}, every change of names or attributes
  * and every close also waits for the queue.

@@ -5,7 +5,7 @@ import dev.trivet.client.TrivetClient;
 import dev.trivet.files.MountState;
 import dev.trivet.files.VolumeFiles;
 import dev.trivet.files.content.WriteMemory;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.locks.ProcessLock;
 import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.files.session.VolumeSession;

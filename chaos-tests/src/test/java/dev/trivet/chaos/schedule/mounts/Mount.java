@@ -8,7 +8,7 @@ import dev.trivet.files.MountState;
 import dev.trivet.files.VolumeFiles;
 import dev.trivet.files.content.WriteMemory;
 import dev.trivet.files.holders.HolderNetwork;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.locks.ProcessLock;
 import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.files.sharing.FrontEnd;

@@ -2,7 +2,7 @@ package dev.trivet.chaos.schedule.mounts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.trivet.files.journal.Payload;
+import dev.trivet.files.queue.Payload;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;

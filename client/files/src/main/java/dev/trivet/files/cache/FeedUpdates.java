@@ -39,7 +39,7 @@ final class FeedUpdates {
   }
 
   /**
-   * @param committed the journal's last committed entry
+   * @param committed the queue's last committed entry
    * @param mayOvertake whether a response is awaited
    */
   void apply(VolumeChange change, long committed, boolean mayOvertake) {
@@ -124,7 +124,7 @@ final class FeedUpdates {
   /**
    * Caches attributes unless later ones are cached.
    *
-   * @param settled the last journal entry that they include, and whose file data has left the
+   * @param settled the last queued change that they include, and whose file data has left the
    *     buffers
    */
   void merge(Attributes stored, long readAt, long settled) {

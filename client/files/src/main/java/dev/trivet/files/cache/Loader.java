@@ -59,7 +59,7 @@ final class Loader {
     }
   }
 
-  /** The last journal entry that every response from now on includes. */
+  /** The last queued change that every response from now on includes. */
   long includedSequence() {
     synchronized (lock) {
       return requests.isEmpty() ? committedSequence.getAsLong() : requests.firstKey();

@@ -50,7 +50,7 @@ public final class MetadataCache {
   private long lastProposal;
 
   /**
-   * @param committedSequence the journal's last committed sequence number; must not block
+   * @param committedSequence the queue's last committed sequence number; must not block
    */
   public MetadataCache(MetadataSource source, LongSupplier committedSequence, long limitBytes) {
     this(
@@ -65,7 +65,7 @@ public final class MetadataCache {
    * Creates the cache of a shared volume.
    *
    * @param reads completes and sends a request; returns when the feed is applied up to the response
-   * @param awaitCommit waits until a journal entry is committed or rejected
+   * @param awaitCommit waits until a queued change is committed or rejected
    * @param whenGone the error for an inode that no longer exists
    */
   public MetadataCache(
@@ -181,7 +181,7 @@ public final class MetadataCache {
   }
 
   /**
-   * Whether the cache knows an inode's state at the end of the journal, as accepting a change
+   * Whether the cache knows an inode's state at the end of the queue, as accepting a change
    * requires.
    */
   public boolean isSettled(Inode inode) {
@@ -207,7 +207,7 @@ public final class MetadataCache {
     }
   }
 
-  /** A proposal in the journal may change an inode, which stays cached until it is decided. */
+  /** A proposal in the queue may change an inode, which stays cached until it is decided. */
   public void proposed(Inode inode, long sequence) {
     inode.proposedSequence = sequence;
     lastProposal = sequence;
@@ -247,7 +247,7 @@ public final class MetadataCache {
     }
   }
 
-  /** Whether the journal has no uncommitted entry for an inode. */
+  /** Whether the queue has no uncommitted entry for an inode. */
   public synchronized boolean isCommitted(long number) {
     Inode inode = entries.peek(number);
     return inode == null || inode.keptUntil() <= committedSequence.getAsLong();
@@ -411,7 +411,7 @@ public final class MetadataCache {
     return inode;
   }
 
-  /** Makes a name refer to an inode, or removes it if that is null, by a change in the journal. */
+  /** Makes a name refer to an inode, or removes it if that is null, by a change in the queue. */
   public void setName(Inode parent, ByteString name, @Nullable Inode target, long sequence) {
     entries.putName(parent, nameOf(name, target), sequence);
     entries.countAdditions(parent.number(), target == null ? 0 : 1);
@@ -420,7 +420,7 @@ public final class MetadataCache {
     }
   }
 
-  /** Keeps an inode cached until a change in the journal is committed. */
+  /** Keeps an inode cached until a change in the queue is committed. */
   public void changed(Inode inode, long sequence) {
     inode.sequence = Math.max(inode.sequence, sequence);
   }

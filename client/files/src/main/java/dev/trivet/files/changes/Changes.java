@@ -8,11 +8,11 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.cache.Inode;
 import dev.trivet.files.cache.MetadataCache;
-import dev.trivet.files.journal.ChangeQueue;
-import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.Payload;
-import dev.trivet.files.journal.QueuedChange;
-import dev.trivet.files.journal.SyncCounts;
+import dev.trivet.files.queue.ChangeQueue;
+import dev.trivet.files.queue.Futures;
+import dev.trivet.files.queue.Payload;
+import dev.trivet.files.queue.QueuedChange;
+import dev.trivet.files.queue.SyncCounts;
 import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.Operation;
@@ -357,7 +357,7 @@ public final class Changes {
   }
 
   /** Waits until all that is in the queue now is durable. */
-  public void syncJournal() {
+  public void syncQueue() {
     awaitDurable(queue.lastSequence());
   }
 

@@ -1,6 +1,6 @@
 package dev.trivet.files.changes;
 
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.files.OperationResult;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.trivet.client.internal.session.SessionCalls;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.feed.ChangeFollower;
-import dev.trivet.files.journal.CheckpointTarget;
+import dev.trivet.files.queue.CheckpointTarget;
 import dev.trivet.files.session.Cluster;
 import dev.trivet.files.space.ReportedSpace;
 import dev.trivet.proto.api.GetAttributesRequest;

@@ -7,9 +7,9 @@ import dev.trivet.files.cache.MetadataCache;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.StoredFiles;
-import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.Payload;
-import dev.trivet.files.journal.QueuedChange;
+import dev.trivet.files.queue.Futures;
+import dev.trivet.files.queue.Payload;
+import dev.trivet.files.queue.QueuedChange;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.threads.Threads;
 import dev.trivet.files.writeback.BufferedFile;
@@ -226,7 +226,7 @@ public final class OpenFile extends BufferedFile {
   private FilePart part(long offset, int length) {
     Inode current = cache.inode(number());
     long storedSize = current.attributes().getSizeBytes();
-    if (isAppending && !isJournaled()) {
+    if (isAppending && !isQueued()) {
       return new FilePart(new FileBuffer.View(storedSize, List.of()), storedSize, 0, true);
     }
     if (buffer.queued.isEmpty()) {
@@ -302,7 +302,7 @@ public final class OpenFile extends BufferedFile {
               operations,
               layer.payload,
               (sequence, result) ->
-                  committed(layer, () -> proposals.layerCommitted(sequence, isJournaled())),
+                  committed(layer, () -> proposals.layerCommitted(sequence, isQueued())),
               inode);
       if (isAppending) {
         // A size that includes these bytes must not be cached while they are still buffered.
@@ -354,7 +354,7 @@ public final class OpenFile extends BufferedFile {
   @Override
   public long discard() {
     synchronized (cache) {
-      if (!isJournaled()) {
+      if (!isQueued()) {
         proposals.discard();
       }
       return super.discard();

@@ -12,7 +12,7 @@ import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.Orphans;
 import dev.trivet.files.changes.Ownership;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.writeback.BufferedFiles;
 import dev.trivet.proto.files.Operation;
@@ -144,7 +144,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
 
   @Override
   public void resized(OpenFile file, long heldBytes, long writtenBytes) {
-    if (file.isJournaled()) {
+    if (file.isQueued()) {
       closed.remove(file);
       file.roundsLeft = 0;
     }
@@ -172,7 +172,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
     }
     markClosed(file);
     flushInBackground(file);
-    if (file.isReturnedAtClose && isKept && !ownership.ownsAll() && file.isJournaled()) {
+    if (file.isReturnedAtClose && isKept && !ownership.ownsAll() && file.isQueued()) {
       changes.returnInodes(List.of(Ownership.rangeOf(inode.number())));
     }
   }
@@ -306,7 +306,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   public void proposeDue() {
     synchronized (cache) {
       for (OpenFile file : unclean()) {
-        if (file.isJournaled() || ownership.owns(file.number()) || !file.backgroundFlush.isDone()) {
+        if (file.isQueued() || ownership.owns(file.number()) || !file.backgroundFlush.isDone()) {
           continue;
         }
         if (file.roundsLeft == 1) {
@@ -336,7 +336,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
   /** Makes {@link #awaitClosed} wait for a file's data, for which no close has waited. */
   public void markClosed(OpenFile file) {
     synchronized (cache) {
-      if (!file.isJournaled()) {
+      if (!file.isQueued()) {
         closed.add(file);
       }
     }
@@ -398,7 +398,7 @@ public final class OpenFiles extends BufferedFiles<OpenFile> {
 
   /** As {@link #syncAll}, but only waits until everything is durable. */
   public void makeAllDurable() {
-    writeBack(file -> !isDiscardable(file), changes::syncJournal);
+    writeBack(file -> !isDiscardable(file), changes::syncQueue);
   }
 
   /** As {@link #syncAll}, but includes removed files, whose data counts against the quota. */

@@ -11,7 +11,7 @@ import dev.trivet.files.changes.Decision;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
 import dev.trivet.files.content.VolumeSpace;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.files.posix.Privileges;

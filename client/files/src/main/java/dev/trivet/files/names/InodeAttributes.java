@@ -6,8 +6,8 @@ import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.content.OpenFile;
 import dev.trivet.files.content.OpenFiles;
-import dev.trivet.files.journal.Futures;
-import dev.trivet.files.journal.QueuedChange;
+import dev.trivet.files.queue.Futures;
+import dev.trivet.files.queue.QueuedChange;
 import dev.trivet.files.posix.PosixAcl;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.proto.files.Attributes;
@@ -68,7 +68,7 @@ public final class InodeAttributes {
 
   /** Lets a change share the command of the file's buffered writes. Returns false if it cannot. */
   private boolean trySetAfterWrites(OpenFile file, SetAttributes change) {
-    if (empties(change) || change.hasMode() || file.isJournaled()) {
+    if (empties(change) || change.hasMode() || file.isQueued()) {
       return false;
     }
     Operation operation = changes.proposed(Operation.newBuilder().setSetAttributes(change));
@@ -109,7 +109,7 @@ public final class InodeAttributes {
     }
     operations.add(changes.proposed(Operation.newBuilder().setSetAttributes(change)));
     OpenFile file = files.find(inode.number());
-    return file != null && empties(change) && !file.isJournaled()
+    return file != null && empties(change) && !file.isQueued()
         ? file.proposeEmptying(operations)
         : changes.propose(operations, null, QueuedChange.Listener.NONE, inode);
   }
@@ -127,7 +127,7 @@ public final class InodeAttributes {
     OpenFile file = files.find(inode.number());
     if (file != null && empties(change)) {
       file.discard();
-    } else if (file != null && change.hasModifyTimeNanos() && !isJournaled(file)) {
+    } else if (file != null && change.hasModifyTimeNanos() && !isQueued(file)) {
       throw MetadataCache.retryAfter(() -> Futures.join(file.flush()));
     }
     if (acl != null && acl.permissions() != (change.getMode() & 0777)) {
@@ -146,7 +146,7 @@ public final class InodeAttributes {
     return Decision.accepted(inode.visibleAttributes());
   }
 
-  private static boolean isJournaled(OpenFile file) {
+  private static boolean isQueued(OpenFile file) {
     return file.flush().state() == Future.State.SUCCESS;
   }
 

@@ -8,7 +8,7 @@ import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Decision;
 import dev.trivet.files.changes.InodeNumbers;
 import dev.trivet.files.content.OpenFiles;
-import dev.trivet.files.journal.QueuedChange;
+import dev.trivet.files.queue.QueuedChange;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.posix.InodeRules;
 import dev.trivet.posix.NameRules;

@@ -11,7 +11,7 @@ import dev.trivet.client.internal.session.SessionTransport;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.data.CallActivity;
 import dev.trivet.files.data.DataPath;
-import dev.trivet.files.journal.SyncCounts;
+import dev.trivet.files.queue.SyncCounts;
 import dev.trivet.files.posix.FileSystem;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.WriteExtentResponse;

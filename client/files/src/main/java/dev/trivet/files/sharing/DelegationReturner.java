@@ -7,7 +7,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.changes.Changes;
 import dev.trivet.files.changes.Ownership;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.threads.LockOrder;
 import dev.trivet.files.threads.LockRank;
 import dev.trivet.posix.DelegationRules;
@@ -181,7 +181,7 @@ final class DelegationReturner {
   private RangeSet<Long> idle(Duration time) {
     RangeSet<Long> idle = ownership.idle(time);
     parts.files().unclean().stream()
-        .filter(file -> !file.isJournaled())
+        .filter(file -> !file.isQueued())
         .forEach(file -> idle.remove(Ownership.rangeOf(file.number())));
     return idle;
   }

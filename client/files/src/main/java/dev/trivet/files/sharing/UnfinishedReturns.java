@@ -5,7 +5,7 @@ import com.google.common.collect.RangeSet;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.changes.Ownership;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.posix.DelegationRules;
 import dev.trivet.proto.files.ReturnInodes;
 import dev.trivet.proto.sharing.MountUpdate;

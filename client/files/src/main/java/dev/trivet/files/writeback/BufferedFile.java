@@ -2,9 +2,9 @@ package dev.trivet.files.writeback;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.trivet.files.journal.DirtyRanges;
-import dev.trivet.files.journal.FileRange;
-import dev.trivet.files.journal.Payload;
+import dev.trivet.files.queue.DirtyRanges;
+import dev.trivet.files.queue.FileRange;
+import dev.trivet.files.queue.Payload;
 import dev.trivet.files.threads.Threads;
 import dev.trivet.files.writeback.FileBuffer.Layer;
 import java.nio.ByteBuffer;
@@ -293,7 +293,7 @@ public abstract class BufferedFile {
   }
 
   /** Whether everything written is in the queue or committed. */
-  public boolean isJournaled() {
+  public boolean isQueued() {
     synchronized (lock) {
       return !buffer.hasUnqueued();
     }

@@ -2,7 +2,7 @@ package dev.trivet.files.writeback;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.files.cache.InodeSet;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.threads.Threads;
 import java.util.ArrayList;

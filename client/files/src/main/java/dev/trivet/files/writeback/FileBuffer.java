@@ -1,8 +1,8 @@
 package dev.trivet.files.writeback;
 
-import dev.trivet.files.journal.DirtyRanges;
-import dev.trivet.files.journal.FileRange;
-import dev.trivet.files.journal.Payload;
+import dev.trivet.files.queue.DirtyRanges;
+import dev.trivet.files.queue.FileRange;
+import dev.trivet.files.queue.Payload;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.trivet.mount.requests;
 
 import dev.trivet.errors.Errno;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.posix.OpenFlags;

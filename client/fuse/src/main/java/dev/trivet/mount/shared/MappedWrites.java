@@ -65,7 +65,7 @@ final class MappedWrites {
       foreign.putLast(inode, write);
     }
     // This and writtenBack each record first and check second, so one of them sees the other.
-    if (file.hasMappedWrites && !file.isJournaled()) {
+    if (file.hasMappedWrites && !file.isQueued()) {
       synchronized (this) {
         unreported = inode;
       }

@@ -3,7 +3,7 @@ package dev.trivet.nio.internal.vfs;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.SessionOutcome;
-import dev.trivet.files.journal.Futures;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.posix.Privileges;

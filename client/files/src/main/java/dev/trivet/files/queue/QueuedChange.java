@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.files.threads.LockOrder;

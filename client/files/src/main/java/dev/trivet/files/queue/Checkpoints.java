@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;

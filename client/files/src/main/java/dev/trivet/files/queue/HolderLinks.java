@@ -1,4 +1,4 @@
-package dev.trivet.files.journal;
+package dev.trivet.files.queue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.TrivetException;
