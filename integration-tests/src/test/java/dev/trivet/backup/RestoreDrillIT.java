@@ -154,7 +154,7 @@ final class RestoreDrillIT {
   }
 
   private void restoreWithFaults(TestCluster cluster) throws Exception {
-    Path extents = cluster.nodes.nodes().getFirst().folder().resolve("extents");
+    Path extents = cluster.nodes.nodes().getFirst().directory().resolve("extents");
     Process killed = cluster.start("backup restore --repo-bandwidth 1m " + local);
     await().atMost(PATIENCE).until(() -> files(extents).size() >= 2);
     killed.destroyForcibly().waitFor();

@@ -122,6 +122,6 @@ final class StandbyDrillIT {
   }
 
   private static List<Path> extents(TestCluster cluster) {
-    return files(cluster.nodes.nodes().getFirst().folder().resolve("extents"));
+    return files(cluster.nodes.nodes().getFirst().directory().resolve("extents"));
   }
 }

@@ -51,7 +51,7 @@ final class EtcdctlMembersIT {
         assertThat(etcdctl.raw(asked, "put m/before 1")).containsExactly("OK");
         String peerUrl = column(etcdctl.raw(asked, "member list"), lost.name(), 3);
         lost.kill();
-        Directories.deleteTree(lost.folder());
+        Directories.deleteTree(lost.directory());
 
         assertThat(etcdctl.raw(asked, "member remove " + id(etcdctl, asked, lost)).toString())
             .contains("removed from cluster");

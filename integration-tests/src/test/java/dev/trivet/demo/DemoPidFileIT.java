@@ -22,7 +22,7 @@ final class DemoPidFileIT {
   void start() throws IOException {
     kept = new DemoPidFile(folder.resolve("demo"));
     kept.begin();
-    file = kept.folder().resolve("demo-processes");
+    file = kept.directory().resolve("demo-processes");
     process = new ProcessBuilder("sleep", "300").start();
   }
 

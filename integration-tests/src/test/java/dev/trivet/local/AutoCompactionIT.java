@@ -31,7 +31,7 @@ final class AutoCompactionIT {
                 .deadline(Duration.ofSeconds(30))
                 .connect()) {
       List<String> command = new ArrayList<>(cluster.java());
-      command.addAll(List.of("serve", "--name=n1", "--data-dir=" + node.folder()));
+      command.addAll(List.of("serve", "--name=n1", "--data-dir=" + node.directory()));
       command.addAll(
           List.of("--client=" + at.client(), "--raft=" + at.raft(), "--peer=" + at.peer()));
       command.add("--initial-cluster=n1=%s/%s/%s".formatted(at.raft(), at.peer(), at.client()));

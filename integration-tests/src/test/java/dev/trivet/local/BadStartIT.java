@@ -104,7 +104,7 @@ final class BadStartIT {
       alone.startAll();
       alone.awaitReady(READY);
       assertThat(node.stop()).isZero();
-      Path identity = node.folder().resolve("identity");
+      Path identity = node.directory().resolve("identity");
       byte[] good = Files.readAllBytes(identity);
 
       byte[] newer = good.clone();
@@ -120,7 +120,7 @@ final class BadStartIT {
 
       Files.write(identity, good);
       Path manifest;
-      try (var files = Files.list(node.folder().resolve("store"))) {
+      try (var files = Files.list(node.directory().resolve("store"))) {
         manifest =
             files
                 .filter(file -> file.getFileName().toString().startsWith("MANIFEST"))

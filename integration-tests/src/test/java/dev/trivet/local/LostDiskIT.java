@@ -71,7 +71,7 @@ final class LostDiskIT {
   /** Starts the node without its data; returns when it is waiting to join. */
   private static void loseDisk(NodeProcess node) throws IOException, InterruptedException {
     node.kill();
-    Directories.deleteTree(node.folder());
+    Directories.deleteTree(node.directory());
     cluster.start(node);
     var _ = incarnation(node, "WAITING");
   }

@@ -72,7 +72,7 @@ final class NodeProcessIT {
               assertThat(node.logFile())
                   .content()
                   .contains("  clients  " + node.endpoint())
-                  .contains("  data     " + node.folder())
+                  .contains("  data     " + node.directory())
                   .contains("  role     leader in term ")
                   .contains("  next     trivet cluster status --endpoints " + node.endpoint()));
     }
@@ -82,8 +82,8 @@ final class NodeProcessIT {
   void aNodeThatMustNotServeSaysSoByItsExitCode() throws Exception {
     try (LocalCluster cluster = alone()) {
       NodeProcess node = cluster.nodes().getFirst();
-      Files.createDirectories(node.folder());
-      Files.writeString(node.folder().resolve("holiday.jpg"), "not ours");
+      Files.createDirectories(node.directory());
+      Files.writeString(node.directory().resolve("holiday.jpg"), "not ours");
       cluster.start(node);
 
       assertThat(node.awaitEnd()).isEqualTo(ErrorCode.DATA_FOREIGN.exitCode());
@@ -98,7 +98,7 @@ final class NodeProcessIT {
       cluster.start(node);
       cluster.awaitReady(Duration.ofMinutes(1));
       assertThat(node.stop()).isZero();
-      Path lock = node.folder().resolve("store/LOCK");
+      Path lock = node.directory().resolve("store/LOCK");
       Files.delete(lock);
       Files.createDirectory(lock);
       cluster.start(node);

@@ -46,7 +46,7 @@ final class RecoverElsewhereIT {
       for (NodeProcess node : old.nodes()) {
         node.kill();
       }
-      Files.move(survivor.folder(), data);
+      Files.move(survivor.directory(), data);
     }
     Addresses moved = Addresses.free();
     String options =

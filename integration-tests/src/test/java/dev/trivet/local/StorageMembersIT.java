@@ -99,7 +99,7 @@ final class StorageMembersIT {
     node.kill();
     assertThatThrownBy(() -> cluster.addStorage("n1", ""))
         .hasMessageContaining("no node is waiting");
-    Files.move(node.folder(), node.folder().resolveSibling("lost"));
+    Files.move(node.directory(), node.directory().resolveSibling("lost"));
     initial.start(node);
     add(cluster, "n1");
     awaitRest(cluster, "n2 n3 n4", 192, 192, 192, 192);

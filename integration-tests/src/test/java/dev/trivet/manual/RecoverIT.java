@@ -86,7 +86,7 @@ final class RecoverIT {
       node.kill();
     }
     for (NodeProcess node : others) {
-      Directories.deleteTree(node.folder());
+      Directories.deleteTree(node.directory());
     }
     Files.delete(lostExtent);
 
@@ -142,7 +142,7 @@ final class RecoverIT {
         .ignoreExceptions()
         .until(
             () -> {
-              try (Stream<Path> files = Files.walk(node.folder().resolve("extents"))) {
+              try (Stream<Path> files = Files.walk(node.directory().resolve("extents"))) {
                 return files.filter(file -> file.toString().endsWith(".extent")).toList();
               }
             },
@@ -162,7 +162,7 @@ final class RecoverIT {
     Map<String, String> environment = builder.environment();
     environment.put("PATH", directory + ":" + System.getenv("PATH"));
     environment.put("JAVA_HOME", System.getProperty("java.home"));
-    environment.put("DATA_DIR", cluster.nodes().getFirst().folder().toString());
+    environment.put("DATA_DIR", cluster.nodes().getFirst().directory().toString());
     environment.put("TRIVET_ENDPOINTS", String.join(",", cluster.endpoints()));
     environment.put("TRIVET_TIMEOUT", "120");
     Process process =

@@ -47,7 +47,7 @@ final class MonitoredCluster {
             "--metrics-name-limit=5",
             "--log-level=WARN"));
     for (NodeProcess node : nodes.nodes()) {
-      String disk = Files.createDirectory(node.folder()).toString();
+      String disk = Files.createDirectory(node.directory()).toString();
       Programs.run("", "mount", "-t", "tmpfs", "-o", "size=" + DISK_SIZE, "tmpfs", disk);
       nodes.start(node, List.of(), serveOptions);
     }
@@ -112,7 +112,7 @@ final class MonitoredCluster {
     nodes.close();
     for (NodeProcess node : nodes.nodes()) {
       // It fails for a disk that was never mounted.
-      var _ = Mounts.detach(node.folder());
+      var _ = Mounts.detach(node.directory());
     }
   }
 }

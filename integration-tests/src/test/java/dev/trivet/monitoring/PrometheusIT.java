@@ -218,8 +218,8 @@ final class PrometheusIT {
   @Order(4)
   void fillingADiskFiresItsAlertUntilSpaceIsFreed() throws Exception {
     NodeProcess node = cluster.nodes.nodes().get(1);
-    Path filler = node.folder().resolve("filler");
-    long bytes = node.folder().toFile().getUsableSpace() - (400 << 20);
+    Path filler = node.directory().resolve("filler");
+    long bytes = node.directory().toFile().getUsableSpace() - (400 << 20);
 
     Programs.run("", "fallocate", "-l", Long.toString(bytes), filler.toString());
     awaitFiring("TrivetDiskFull " + node.endpoint(), "TrivetVerdictCritical");

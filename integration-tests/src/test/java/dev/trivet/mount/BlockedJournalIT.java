@@ -131,7 +131,7 @@ final class BlockedJournalIT {
       node.kill();
     }
     for (NodeProcess node : cluster.nodes().subList(1, 3)) {
-      Directories.deleteTree(node.folder().resolve("journal"));
+      Directories.deleteTree(node.directory().resolve("journal"));
     }
     cluster.startAll();
     cluster.awaitReady(READY);

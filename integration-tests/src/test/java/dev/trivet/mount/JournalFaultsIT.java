@@ -76,7 +76,7 @@ final class JournalFaultsIT {
       mount.session().fence();
       nodes.get(0).kill();
       nodes.get(1).kill();
-      damage(nodes.get(0).folder().resolve("journal/segment-0"), last + count, flippedBits);
+      damage(nodes.get(0).directory().resolve("journal/segment-0"), last + count, flippedBits);
       cluster.start(nodes.get(0));
       cluster.start(nodes.get(2));
       await().atMost(READY).until(nodes.get(2)::isReady);

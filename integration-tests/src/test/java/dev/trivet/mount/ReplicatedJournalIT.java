@@ -350,7 +350,7 @@ final class ReplicatedJournalIT {
     }
 
     NodeProcess survivor = cluster.nodes().getFirst();
-    try (Recovery recovery = Recovery.prepare(survivor.folder(), 0)) {
+    try (Recovery recovery = Recovery.prepare(survivor.directory(), 0)) {
       assertThat(recovery.report().getWarningsList())
           .anyMatch(each -> each.startsWith("volume last "));
       recovery.commit();

@@ -44,14 +44,14 @@ final class Fixture {
   /** Unpacks a release's data directory below {@code directory}; the node is not started. */
   static Nodes unpack(Release release, Path directory) throws IOException {
     Nodes nodes = new Nodes(directory, Map.of(NODE, ADDRESSES));
-    unzip(name("data", release), nodes.get(NODE).folder());
+    unzip(name("data", release), nodes.get(NODE).directory());
     return nodes;
   }
 
   /** Unpacks the data directory of a standby that holds the first backup of its repository. */
   static Nodes unpackStandby(Release release, Path directory) throws IOException {
     Nodes nodes = new Nodes(directory, Map.of(STANDBY, STANDBY_ADDRESSES));
-    unzip(name("standby", release), nodes.get(STANDBY).folder());
+    unzip(name("standby", release), nodes.get(STANDBY).directory());
     return nodes;
   }
 
@@ -101,9 +101,9 @@ final class Fixture {
         }
       }
       if (release.compareTo(Release.V0_4) >= 0) {
-        pack(standby.get(STANDBY).folder(), archives.resolve(name("standby", release)));
+        pack(standby.get(STANDBY).directory(), archives.resolve(name("standby", release)));
       }
-      pack(nodes.get(NODE).folder(), archives.resolve(name("data", release)));
+      pack(nodes.get(NODE).directory(), archives.resolve(name("data", release)));
       if (release != Release.V0_1) {
         pack(directory.resolve("repository"), archives.resolve(name("backup", release)));
       }

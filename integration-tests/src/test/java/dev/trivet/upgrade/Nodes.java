@@ -55,7 +55,7 @@ final class Nodes implements AutoCloseable {
                 at.client(),
                 Member.Role.VOTER)));
     for (Member member : members) {
-      new IdentityFile(Files.createDirectories(get(member.name()).folder()))
+      new IdentityFile(Files.createDirectories(get(member.name()).directory()))
           .write(new Identity(member, "00000000000000c1", members, false, featureLevel));
     }
   }

@@ -36,7 +36,7 @@ final class ReplayedStateIT {
   void aReleasesLogGivesTheRecordedState(Release release, long lastIndex, String hash)
       throws IOException {
     try (Nodes nodes = Fixture.unpack(release, directory)) {
-      Path data = nodes.get(Fixture.NODE).folder();
+      Path data = nodes.get(Fixture.NODE).directory();
       OfflineLog log = new OfflineLog(data, new IdentityFile(data).read().clusterId());
       Path copy = directory.resolve("replayed");
       // Without a checkpoint, the log is complete.

@@ -95,7 +95,7 @@ public record Version(List<String> java) {
         initial.add("%s=%s/%s/%s".formatted(name, at.raft(), at.peer(), at.client())));
     List<String> command = command();
     command.addAll(List.of("serve", "--name", node.name()));
-    command.addAll(List.of("--data", node.folder().toString(), "--client", own.client()));
+    command.addAll(List.of("--data", node.directory().toString(), "--client", own.client()));
     command.addAll(List.of("--raft", own.raft(), "--peer", own.peer()));
     command.addAll(List.of("--initial", String.join(",", initial)));
     command.addAll(List.of(options));

@@ -50,10 +50,10 @@ final class NoSpaceFilter {
             .setLease(ThreadLocalRandom.current().nextLong() | 1)
             .build();
     return log.propose(command.toBuilder().setPut(hopeless).build())
-        .thenApply(NoSpaceFilter::answer);
+        .thenApply(NoSpaceFilter::outcomeOf);
   }
 
-  private static Committed answer(Committed put) {
+  private static Committed outcomeOf(Committed put) {
     return OF_THE_PUT.contains(put.outcome().getRefusal().getCode())
         ? new Committed(put.index(), EntryContext.reject(ErrorCode.NO_SPACE))
         : put;

@@ -41,7 +41,7 @@ final class Renewals {
           ErrorCode.OUTCOME_UNKNOWN,
           ErrorCode.DEADLINE_EXCEEDED);
 
-  private record Waiting(long id, long sinceNanos, CompletableFuture<Long> answer) {}
+  private record Waiting(long id, long sinceNanos, CompletableFuture<Long> result) {}
 
   private final Function<long[], CompletableFuture<long[]>> step;
   private final LongSupplier nanos;
@@ -77,7 +77,7 @@ final class Renewals {
       group = next();
     }
     make(group);
-    return waiting.answer();
+    return waiting.result();
   }
 
   private List<Waiting> next() {
@@ -103,10 +103,10 @@ final class Renewals {
     } catch (RuntimeException e) {
       made = CompletableFuture.failedFuture(e);
     }
-    var _ = made.whenComplete((seconds, failure) -> answer(group, seconds, failure));
+    var _ = made.whenComplete((seconds, failure) -> complete(group, seconds, failure));
   }
 
-  private void answer(List<Waiting> group, long @Nullable [] seconds, @Nullable Throwable failure) {
+  private void complete(List<Waiting> group, long @Nullable [] seconds, @Nullable Throwable failure) {
     boolean isAgain = failure != null && isPassing(failure) && isYoung(group);
     List<Waiting> following;
     synchronized (this) {
@@ -120,7 +120,7 @@ final class Renewals {
       return;
     }
     for (int i = 0; i < group.size(); i++) {
-      CompletableFuture<Long> to = group.get(i).answer();
+      CompletableFuture<Long> to = group.get(i).result();
       if (seconds != null && i < seconds.length) {
         to.complete(seconds[i]);
       } else {

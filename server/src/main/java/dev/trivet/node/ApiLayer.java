@@ -125,7 +125,7 @@ public final class ApiLayer {
         .start(gate);
     S3Options s3 = options.s3();
     if (s3 != null) {
-      Path spool = node.folder().resolve(DataParts.SPOOL);
+      Path spool = node.directory().resolve(DataParts.SPOOL);
       node.own(
               new S3Port(
                   api.objects(),

@@ -57,7 +57,7 @@ final class BackgroundDuties {
             storage.disk())
         .all()
         .forEach(this::run);
-    run(RootPasswordReset.duty(node.folder(), replica, store));
+    run(RootPasswordReset.duty(node.directory(), replica, store));
     DiskSpaceMonitor space =
         new DiskSpaceMonitor(
             replica,

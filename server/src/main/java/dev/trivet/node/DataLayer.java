@@ -45,12 +45,12 @@ public record DataLayer(
                 storage.store(),
                 extents,
                 scrubber,
-                node.folder().resolve(DataParts.SCRUB),
+                node.directory().resolve(DataParts.SCRUB),
                 () -> new LeaderWait().read(replica::readBarrier)));
     SegmentFiles segments =
         node.own(
             SegmentFiles.open(
-                node.folder(), node.self().id(), () -> !storage.disk().usage().isNearlyFull()));
+                node.directory(), node.self().id(), () -> !storage.disk().usage().isNearlyFull()));
     JournalDuties journals =
         node.own(
             new JournalDuties(replica, storage.store(), storage.channels(), segments, extents));

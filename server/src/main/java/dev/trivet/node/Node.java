@@ -149,7 +149,7 @@ public final class Node implements AutoCloseable {
       @Nullable String rootPassword,
       CompletableFuture<Throwable> fatal)
       throws IOException, InterruptedException {
-    Path directory = node.folder();
+    Path directory = node.directory();
     Identity identity = node.identity();
     Generations generations =
         Generations.open(directory, identity.clusterId(), node.self(), node.onFatal());
@@ -205,7 +205,7 @@ public final class Node implements AutoCloseable {
       NodeContext node, NodeOptions options, Generations generations) {
     Identity identity = node.identity();
     return new ReplicaConfig(
-        node.folder(),
+        node.directory(),
         identity.self(),
         identity.clusterId(),
         identity.founders(),

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * order.
  */
 public final class NodeContext implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final Identity identity;
   private final PeerTrust trust;
   private final DutyRunner runner;
@@ -23,20 +23,20 @@ public final class NodeContext implements AutoCloseable {
    * @param onFatal gets an error after which the node must end
    */
   public NodeContext(
-      Path folder,
+      Path directory,
       Identity identity,
       PeerTrust trust,
       DutyRunner runner,
       Consumer<Throwable> onFatal) {
-    this.folder = folder;
+    this.directory = directory;
     this.identity = identity;
     this.trust = trust;
     this.runner = runner;
     this.onFatal = onFatal;
   }
 
-  Path folder() {
-    return folder;
+  Path directory() {
+    return directory;
   }
 
   Identity identity() {

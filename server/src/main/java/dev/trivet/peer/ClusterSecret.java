@@ -101,7 +101,7 @@ public final class ClusterSecret {
   }
 
   /** The error for a rejected call. */
-  public static TrivetException refusal() {
+  public static TrivetException rejection() {
     return ErrorCode.WRONG_CLUSTER.exception("the caller does not know this cluster's secret");
   }
 

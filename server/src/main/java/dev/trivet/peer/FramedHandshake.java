@@ -32,7 +32,7 @@ record FramedHandshake(
   @Override
   public Requests open(String hello, Attributes connection) {
     if (!secret.admits(field(hello, SECRET))) {
-      throw ClusterSecret.refusal();
+      throw ClusterSecret.rejection();
     }
     TrivetException rejection = receiver.check(field(hello, CLUSTER), field(hello, TO));
     if (rejection != null) {

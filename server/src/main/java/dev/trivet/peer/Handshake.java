@@ -57,7 +57,7 @@ final class Handshake {
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       return secret.admits(headers.get(SECRET))
           ? next.startCall(call, headers)
-          : reject(call, ClusterSecret.refusal());
+          : reject(call, ClusterSecret.rejection());
     }
   }
 

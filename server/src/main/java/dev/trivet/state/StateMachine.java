@@ -232,7 +232,7 @@ public final class StateMachine {
     }
     ErrorCode rejection = Permissions.reject(access, context.rows(), command);
     if (rejection == null) {
-      rejection = SpaceAlarms.refusal(context, command);
+      rejection = SpaceAlarms.rejection(context, command);
     }
     if (rejection != null) {
       return EntryContext.reject(rejection);

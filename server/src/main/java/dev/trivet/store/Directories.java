@@ -16,18 +16,18 @@ public final class Directories {
   private Directories() {}
 
   /** Deletes a directory recursively. Does nothing if it does not exist. */
-  public static void deleteTree(Path folder) throws IOException {
-    if (!Files.exists(folder)) {
+  public static void deleteTree(Path directory) throws IOException {
+    if (!Files.exists(directory)) {
       return;
     }
-    for (Path path : deepestFirst(folder)) {
+    for (Path path : deepestFirst(directory)) {
       Files.deleteIfExists(path);
     }
   }
 
   /** Lists a directory tree, with each directory after its contents. */
-  public static List<Path> deepestFirst(Path folder) throws IOException {
-    try (Stream<Path> paths = Files.walk(folder)) {
+  public static List<Path> deepestFirst(Path directory) throws IOException {
+    try (Stream<Path> paths = Files.walk(directory)) {
       return paths.sorted(Comparator.reverseOrder()).toList();
     }
   }
@@ -78,8 +78,8 @@ public final class Directories {
   }
 
   /** fsync of all files and directories of a tree. */
-  public static void syncTree(Path folder) throws IOException {
-    for (Path path : deepestFirst(folder)) {
+  public static void syncTree(Path directory) throws IOException {
+    for (Path path : deepestFirst(directory)) {
       sync(path);
     }
   }

@@ -86,7 +86,7 @@ public final class Store implements AutoCloseable {
     } catch (IOException e) {
       throw new StoreException("cleaning up next to " + directory + " failed", e);
     }
-    return open(directory, options, new StoreLocation.Folder(directory, options, onDamage));
+    return open(directory, options, new StoreLocation.OnDisk(directory, options, onDamage));
   }
 
   static Store open(Path directory, StoreOptions options, StoreLocation storeLocation) {

@@ -21,7 +21,7 @@ interface StoreLocation {
    *
    * @param onDamage see {@link Store#open(Path, StoreOptions, Consumer)}
    */
-  record Folder(Path directory, StoreOptions options, Consumer<? super TrivetException> onDamage)
+  record OnDisk(Path directory, StoreOptions options, Consumer<? super TrivetException> onDamage)
       implements StoreLocation {
     @Override
     public OpenTables open() {

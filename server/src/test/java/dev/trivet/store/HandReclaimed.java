@@ -17,7 +17,7 @@ public final class HandReclaimed {
 
   /** Opens the store in a directory, creating it if the directory is empty. */
   public static Store open(Path directory, Reclaim reclaim) {
-    StoreLocation home = new StoreLocation.Folder(directory, StoreOptions.DEFAULT, _ -> {});
+    StoreLocation home = new StoreLocation.OnDisk(directory, StoreOptions.DEFAULT, _ -> {});
     return Store.open(directory, StoreOptions.DEFAULT, new Around(home, reclaim));
   }
 

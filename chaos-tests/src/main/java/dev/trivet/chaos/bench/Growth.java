@@ -123,7 +123,7 @@ public final class Growth {
         Probe probe = new Probe(cluster.endpoints())) {
       keys.start();
       victim.kill();
-      Directories.deleteTree(victim.folder());
+      Directories.deleteTree(victim.directory());
       probe.mark(System.nanoTime());
       long begun = System.nanoTime();
       cluster.start(victim);

@@ -30,7 +30,7 @@ public final class Processes {
       throws IOException, InterruptedException {
     List<String> flags =
         new ArrayList<>(
-            List.of("-XX:TieredStopAtLevel=4", "-Djava.io.tmpdir=" + node.folder().getParent()));
+            List.of("-XX:TieredStopAtLevel=4", "-Djava.io.tmpdir=" + node.directory().getParent()));
     flags.addAll(jvmFlags);
     List<String> command = new ArrayList<>(LocalCluster.java(flags));
     command.replaceAll(word ->

@@ -136,7 +136,7 @@ final class Routine {
           samples.process(node.name(), node.pid());
         }
       }
-      samples.disk(node.name(), node.folder());
+      samples.disk(node.name(), node.directory());
     }
     samples.process("mount", database.mount().process().pid());
     samples.rate("Transactions per second", "pgbench", database.nextTransactionId());

@@ -35,7 +35,7 @@ final class Etcd {
 
   /** Starts one member in a node's place. */
   static LocalNode.Program program(Site site, List<Site> all) {
-    return (process, _) -> process.start(command(site, all, process.folder()));
+    return (process, _) -> process.start(command(site, all, process.directory()));
   }
 
   /**

@@ -138,8 +138,8 @@ public final class LocalNode implements Node {
   }
 
   /** Holds the node's data. */
-  public Path folder() {
-    return process.folder();
+  public Path directory() {
+    return process.directory();
   }
 
   /** The size of its log so far, in bytes; for {@link #said}. */
@@ -169,9 +169,9 @@ public final class LocalNode implements Node {
 
   /** Deletes all it has stored; the process must be gone. */
   public void wipe() throws IOException {
-    try (var files = Files.walk(folder())) {
+    try (var files = Files.walk(directory())) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        if (!file.equals(folder())) {
+        if (!file.equals(directory())) {
           Files.delete(file);
         }
       }

@@ -171,7 +171,7 @@ final class BlankSectors {
 
   /** Of any one segment, open or closed. */
   private static List<Sector> inLog(FaultContext scene, LocalNode node) throws IOException {
-    Path file = scene.pick(DamageFaults.matching(node.folder(), DamageFaults.LOG));
+    Path file = scene.pick(DamageFaults.matching(node.directory(), DamageFaults.LOG));
     byte[] bytes = Files.readAllBytes(file);
     return withData(file, bytes, 0, bytes.length);
   }
@@ -179,7 +179,7 @@ final class BlankSectors {
   /** Of the recent records but the last, whose damage equals a torn write. */
   private static List<Sector> inJournal(LocalNode node) throws IOException {
     List<JournalRecord> records = new ArrayList<>();
-    for (Path file : DamageFaults.matching(node.folder(), "journal/segment-*")) {
+    for (Path file : DamageFaults.matching(node.directory(), "journal/segment-*")) {
       byte[] bytes = Files.readAllBytes(file);
       for (int start = 0; start + RECORD_BLOCK <= bytes.length; start += RECORD_BLOCK) {
         addIntactRecord(file, bytes, start, records);

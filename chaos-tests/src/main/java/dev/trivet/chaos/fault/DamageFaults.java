@@ -65,9 +65,9 @@ final class DamageFaults {
         "one bit of " + files + " is another",
         scene -> {
           LocalNode victim = scene.any().local();
-          if (!isThere(victim.folder(), files)) {
+          if (!isThere(victim.directory(), files)) {
             // A node makes its first snapshot after some thousand entries.
-            Burst.until(scene, victim, () -> isThere(victim.folder(), files));
+            Burst.until(scene, victim, () -> isThere(victim.directory(), files));
           }
           victim.kill();
           Optional<Path> file = chosen(scene, victim, files);
@@ -88,7 +88,7 @@ final class DamageFaults {
                       flipped.isOnDisk(),
                       "%s byte %d: %02x -> %02x; node %s; %s"
                           .formatted(
-                              victim.folder().relativize(file.get()),
+                              victim.directory().relativize(file.get()),
                               flipped.at(),
                               flipped.before(),
                               flipped.after(),
@@ -119,7 +119,7 @@ final class DamageFaults {
 
   private static Optional<Path> chosen(FaultContext scene, LocalNode node, String files)
       throws IOException {
-    List<Path> found = matching(node.folder(), files);
+    List<Path> found = matching(node.directory(), files);
     return found.isEmpty() ? Optional.empty() : Optional.of(scene.pick(found));
   }
 
@@ -139,7 +139,7 @@ final class DamageFaults {
   private static InjectedFault tear(FaultContext scene) throws IOException, InterruptedException {
     LocalNode victim = scene.any().local();
     victim.kill();
-    List<Path> open = matching(victim.folder(), OPEN_LOG);
+    List<Path> open = matching(victim.directory(), OPEN_LOG);
     long begin = victim.logBytes();
     long at = open.isEmpty() ? -1 : Damage.appendTorn(open.getLast(), scene.random());
     victim.start();
@@ -161,9 +161,9 @@ final class DamageFaults {
       throws IOException, InterruptedException {
     LocalNode victim = scene.follower().local();
     LocalNode other = scene.others(victim).getFirst().local();
-    Path copy = victim.folder().resolveSibling(victim.name() + ".copy");
+    Path copy = victim.directory().resolveSibling(victim.name() + ".copy");
     victim.kill();
-    Damage.copy(victim.folder(), copy);
+    Damage.copy(victim.directory(), copy);
     victim.start();
     var _ = comesBack(victim);
     long copied = applied(victim);
@@ -172,7 +172,7 @@ final class DamageFaults {
     victim.kill();
     other.kill();
     victim.wipe();
-    Damage.copy(copy, victim.folder());
+    Damage.copy(copy, victim.directory());
     Directories.deleteTree(copy);
     victim.start();
     boolean isBack = comesBack(victim);

@@ -55,7 +55,7 @@ final class FullVolume {
   private FullVolume(FaultContext scene) {
     this.scene = scene;
     this.endpoints = scene.nodes().stream().map(Node::endpoint).toList();
-    this.directory = scene.locals().getFirst().folder().resolveSibling("full-volume");
+    this.directory = scene.locals().getFirst().directory().resolveSibling("full-volume");
     this.file = directory.resolve("file");
   }
 

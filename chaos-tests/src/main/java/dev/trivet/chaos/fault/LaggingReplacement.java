@@ -134,7 +134,7 @@ final class LaggingReplacement {
   }
 
   private static boolean holds(LocalNode node, Path file) {
-    return Files.exists(node.folder().resolve(file));
+    return Files.exists(node.directory().resolve(file));
   }
 
   private static String key(int number) {

@@ -122,9 +122,9 @@ final class MemberFaults {
   private static InjectedFault wipe(FaultContext scene, LocalNode victim)
       throws IOException, InterruptedException {
     victim.kill();
-    long before = files(victim.folder());
+    long before = files(victim.directory());
     victim.wipe();
-    long after = files(victim.folder());
+    long after = files(victim.directory());
     return InjectedFault.on(
         List.of(victim),
         () -> new Evidence(before > 0 && after == 0, before + " files -> " + after),

@@ -44,11 +44,11 @@ public final class Generator {
       System.out.printf(
           "%,d files and objects in %,d extents. To serve them:%n", data.items(), data.extents());
       for (NodeProcess node : nodes) {
-        Member self = new IdentityFile(node.folder()).read().self();
+        Member self = new IdentityFile(node.directory()).read().self();
         System.out.printf(
             "trivet serve --name %s --data '%s' --raft %s --peer %s --client %s%n",
             self.name(),
-            node.folder().toString().replace("'", "'\\''"),
+            node.directory().toString().replace("'", "'\\''"),
             self.raftAddress(),
             self.peerAddress(),
             self.clientAddress());

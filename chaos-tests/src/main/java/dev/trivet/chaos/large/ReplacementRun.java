@@ -49,7 +49,7 @@ public final class ReplacementRun {
       NodeProcess replaced =
           cluster.nodes().stream().filter(node -> node != leader).findFirst().orElseThrow();
       replaced.kill();
-      Files.move(replaced.folder(), directory.resolve("lost"));
+      Files.move(replaced.directory(), directory.resolve("lost"));
       cluster.start(replaced);
       try (DataClient client = new DataClient(data, leader.endpoint())) {
         run.addUnderLoad(
@@ -114,7 +114,7 @@ public final class ReplacementRun {
     figures.put(
         "Its peak resident memory, MiB", Processes.statusMebibytes(replaced.pid(), "VmHWM"));
     try (DataClient client = new DataClient(data, replaced.endpoint());
-        Stream<Path> files = Files.walk(replaced.folder().resolve("extents"))) {
+        Stream<Path> files = Files.walk(replaced.directory().resolve("extents"))) {
       figures.timeUntil("After the load, until no copy is missing", client::hasAllExtents);
       figures.put(
           "Extent files on the new node", (double) files.filter(Files::isRegularFile).count());

@@ -37,7 +37,7 @@ final class JournaledFiles implements AutoCloseable {
 
   JournaledFiles(LocalNode node) throws IOException, InterruptedException {
     this.node = node;
-    directory = node.folder().resolveSibling("volume").toAbsolutePath();
+    directory = node.directory().resolveSibling("volume").toAbsolutePath();
     mount =
         new WorkloadMount(
             "nth",

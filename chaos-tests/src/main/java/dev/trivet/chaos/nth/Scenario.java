@@ -327,7 +327,7 @@ enum Scenario {
 
   /** The index of the newest snapshot; 0 while there is none. */
   private static long newestSnapshot(LocalNode node) {
-    try (var all = Files.walk(node.folder().resolve("raft"))) {
+    try (var all = Files.walk(node.directory().resolve("raft"))) {
       return all.map(path -> SNAPSHOT_NAME.matcher(String.valueOf(path.getFileName())))
           .filter(Matcher::matches)
           .mapToLong(name -> Long.parseLong(name.group(1)))
@@ -341,7 +341,7 @@ enum Scenario {
 
   /** The files of complete extents. */
   private static List<Path> extents(LocalNode node) {
-    try (var all = Files.walk(node.folder().resolve("extents"))) {
+    try (var all = Files.walk(node.directory().resolve("extents"))) {
       return all.filter(path -> path.toString().endsWith(".extent"))
           .sorted(Comparator.naturalOrder())
           .toList();

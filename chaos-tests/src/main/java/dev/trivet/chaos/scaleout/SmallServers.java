@@ -44,7 +44,7 @@ final class SmallServers implements AutoCloseable {
     Disk disk =
         new Disk(
             Path.of(System.getProperty("trivet.chaos.programs", "chaos-tests/faults"), "disk"),
-            node.folder());
+            node.directory());
     disks.put(node, disk);
     disk.make(diskMiB + "M");
     members().start(node, List.of(), OPTIONS);
@@ -84,7 +84,7 @@ final class SmallServers implements AutoCloseable {
     for (NodeProcess node : disks.keySet()) {
       for (int partition = 0; partition < 256; partition++) {
         File[] files =
-            node.folder().resolve("extents/%02x".formatted(partition)).toFile().listFiles();
+            node.directory().resolve("extents/%02x".formatted(partition)).toFile().listFiles();
         for (File file : files == null ? new File[0] : files) {
           copies.add(new Copy(node.name(), file.getName(), file.length()));
         }

@@ -116,7 +116,7 @@ public final class LostDisks {
   private void removeAndAdmit(NodeProcess node) throws IOException, InterruptedException {
     commands.await(LIMIT, "remove", node.name());
     Waiting.until(node.name() + " ends", LIMIT, () -> !node.isRunning());
-    Directories.deleteTree(node.folder());
+    Directories.deleteTree(node.directory());
     cluster.start(node);
     await(node.name() + " is waiting to join", member -> is(member, node, WAITING));
     commands.await(LIMIT, "add", "--learner", node.name());
@@ -129,7 +129,7 @@ public final class LostDisks {
 
   private void lose(NodeProcess victim) throws IOException, InterruptedException {
     victim.kill();
-    Directories.deleteTree(victim.folder());
+    Directories.deleteTree(victim.directory());
   }
 
   /**

@@ -45,11 +45,11 @@ final class GeneratorTest {
       long lost = 0;
       for (String partition : List.of("extents/ff", "extents/00")) {
         lost +=
-            requireNonNull(generated.getFirst().folder().resolve(partition).toFile().list()).length;
+            requireNonNull(generated.getFirst().directory().resolve(partition).toFile().list()).length;
         for (NodeProcess node : generated.subList(0, 2)) {
-          Directories.deleteTree(node.folder().resolve(partition));
+          Directories.deleteTree(node.directory().resolve(partition));
           // A file in its place prevents repairs.
-          Files.createFile(node.folder().resolve(partition));
+          Files.createFile(node.directory().resolve(partition));
         }
         assertThatThrownBy(() -> client.trivet().cluster().remove("n3"))
             .hasMessageContaining(" " + lost + " extents");
@@ -90,13 +90,13 @@ final class GeneratorTest {
   }
 
   private static Node start(NodeProcess node) throws IOException, InterruptedException {
-    Member self = new IdentityFile(node.folder()).read().self();
+    Member self = new IdentityFile(node.directory()).read().self();
     var addresses =
         new InitialMember.Addresses(self.raftAddress(), self.peerAddress(), self.clientAddress());
     return Node.start(
         new NodeOptions(
             self.name(),
-            node.folder(),
+            node.directory(),
             addresses,
             "",
             ClusterSecret.NONE,

@@ -153,7 +153,7 @@ public final class Blobs {
       try (InputStream content = source.open()) {
         return upload.send(content);
       } catch (TrivetException error) {
-        if (isRenewed || !tokens.areRefusedBy(error.code())) {
+        if (isRenewed || !tokens.areRejectedBy(error.code())) {
           upload.pauseOrThrow(error);
         } else {
           // The next attempt has a new token.

@@ -124,7 +124,7 @@ public final class Watch implements AutoCloseable {
   private void rejected(TrivetException error) {
     boolean isTriedAgain;
     synchronized (this) {
-      isTriedAgain = !isRenewed && clientContext.tokens().areRefusedBy(error.code());
+      isTriedAgain = !isRenewed && clientContext.tokens().areRejectedBy(error.code());
       isRenewed = true;
     }
     if (isTriedAgain) {
@@ -151,7 +151,7 @@ public final class Watch implements AutoCloseable {
                 .withDescription("watch cancelled: " + reason)
                 .asRuntimeException(),
             false);
-    if (clientContext.tokens().areRefusedBy(error.code())) {
+    if (clientContext.tokens().areRejectedBy(error.code())) {
       // The rejection came in a message, not as the call's status, so the interceptor missed it.
       clientContext.tokens().drop();
       rejected(error);

@@ -56,7 +56,7 @@ final class ConsoleAssets implements HttpHandler {
   }
 
   @Override
-  public HttpReply answer(HttpCall call) {
+  public HttpReply handle(HttpCall call) {
     if (!call.path().startsWith(WebConsole.ROOT)) {
       return empty(308, Map.of("location", WebConsole.ROOT));
     }

@@ -261,7 +261,7 @@ public final class KeyService extends KVGrpc.KVImplBase implements NonBlockingSe
     Context call = Context.current();
     var _ =
         Calls.limited(barrier.copy())
-            .thenAcceptAsync(_ -> responseMemoryBudget.answer(observer, call, work), READS)
+            .thenAcceptAsync(_ -> responseMemoryBudget.respond(observer, call, work), READS)
             .whenComplete((_, failure) -> {
               if (failure != null) {
                 observer.onError(Statuses.of(Statuses.classify(failure)));

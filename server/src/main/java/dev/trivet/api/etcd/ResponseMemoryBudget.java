@@ -56,7 +56,7 @@ final class ResponseMemoryBudget {
    * @throws TrivetException what the work throws, or {@code TOO_MANY_REQUESTS} if other reads hold
    *     the budget for too long
    */
-  <A> void answer(StreamObserver<A> observer, Context call, LongFunction<A> work) {
+  <A> void respond(StreamObserver<A> observer, Context call, LongFunction<A> work) {
     if (hasResponse(observer, SMALL_BYTES, work)) {
       return;
     }
@@ -78,16 +78,16 @@ final class ResponseMemoryBudget {
   }
 
   private <A> boolean hasResponse(StreamObserver<A> observer, long bytes, LongFunction<A> work) {
-    A answer;
+    A response;
     try {
-      answer = work.apply(bytes);
+      response = work.apply(bytes);
     } catch (TrivetException e) {
       if (e.code() == ErrorCode.RESPONSE_TOO_LARGE && bytes < allBytes) {
         return false;
       }
       throw e;
     }
-    observer.onNext(answer);
+    observer.onNext(response);
     observer.onCompleted();
     return true;
   }

@@ -63,7 +63,7 @@ public final class ClientPort implements AutoCloseable {
           VolumesGrpc.getReadRangeMethod().getFullMethodName());
 
   // etcd's clients may ping this often, streams or not; grpc-java's own default of five minutes
-  // would answer them with GOAWAY.
+  // would respond to them with GOAWAY.
   private static final long MIN_PING_SECONDS = 5;
 
   /**

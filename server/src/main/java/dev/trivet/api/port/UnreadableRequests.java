@@ -144,7 +144,7 @@ final class UnreadableRequests implements ServerInterceptor {
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-      private boolean isRefused;
+      private boolean isRejected;
 
       @Override
       public void onMessage(Q message) {
@@ -153,20 +153,20 @@ final class UnreadableRequests implements ServerInterceptor {
           super.onMessage(message);
           return;
         }
-        isRefused = true;
+        isRejected = true;
         Statuses.close(call, unreadable);
       }
 
       @Override
       public void onHalfClose() {
-        if (!isRefused) {
+        if (!isRejected) {
           super.onHalfClose();
         }
       }
 
       @Override
       public void onComplete() {
-        if (isRefused) {
+        if (isRejected) {
           // The service did not end the call itself, and must release its resources.
           super.onCancel();
         } else {

@@ -93,7 +93,7 @@ public final class Bootstrap {
     try (Discovery discovery = new Discovery(trust, self)) {
       while (true) {
         Map<InitialMember, IntroduceResponse> responses = discovery.ask(others);
-        Identity found = decide(responses, others.size(), discovery.refusal());
+        Identity found = decide(responses, others.size(), discovery.rejection());
         if (found != null) {
           file.write(found);
           identity = found;

@@ -30,7 +30,7 @@ final class Discovery implements AutoCloseable {
   private final PeerTrust trust;
   private final Member self;
   private final Map<InitialMember, ManagedChannel> channels = new HashMap<>();
-  private String refusal = "";
+  private String rejection = "";
 
   Discovery(PeerTrust trust, Member self) {
     this.trust = trust;
@@ -44,7 +44,7 @@ final class Discovery implements AutoCloseable {
    */
   Map<InitialMember, IntroduceResponse> ask(List<InitialMember> others)
       throws InterruptedException {
-    refusal = "";
+    rejection = "";
     Map<InitialMember, IntroduceResponse> responses = introduce(others);
     Set<String> asked = new HashSet<>(Set.of(self.peerAddress()));
     others.forEach(other -> asked.add(other.addresses().peer()));
@@ -89,7 +89,7 @@ final class Discovery implements AutoCloseable {
         LOG.debug("{} does not respond yet", other.name(), e);
         TrivetException there = PeerErrors.thrownThere(e);
         if (there != null) {
-          refusal = other.name() + " rejects this node: " + there.getMessage();
+          rejection = other.name() + " rejects this node: " + there.getMessage();
         }
         // The next round is the backoff.
         channel(other).resetConnectBackoff();
@@ -103,8 +103,8 @@ final class Discovery implements AutoCloseable {
   }
 
   /** The error of a node that rejected this one in the last round; empty if none did. */
-  String refusal() {
-    return refusal;
+  String rejection() {
+    return rejection;
   }
 
   @Override

@@ -89,7 +89,7 @@ public final class SpaceAlarms {
   }
 
   /** The error with which the current alarms reject a command; null if they allow it. */
-  public static @Nullable ErrorCode refusal(EntryContext context, Command command) {
+  public static @Nullable ErrorCode rejection(EntryContext context, Command command) {
     if (context.get(Counter.CORRUPT_ALARMS) > 0 && isOfKeys(command)) {
       return ErrorCode.CORRUPT;
     }

@@ -133,7 +133,7 @@ public final class FeatureLevel {
   }
 
   /**
-   * Raises the level, and with it the store's format, so that older builds refuse to open it.
+   * Raises the level, and with it the store's format, so that older builds do not open it.
    *
    * @throws TrivetException DATA_TOO_NEW, which stops the node, if this build lacks the level
    */

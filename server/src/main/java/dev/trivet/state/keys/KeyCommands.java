@@ -28,7 +28,7 @@ public final class KeyCommands {
    * The maximum size of a response. Every node must reject the same requests, so this is part of
    * the log format. It is below the message size limit between nodes.
    */
-  static final int MAX_ANSWER_BYTES = 12 << 20;
+  static final int MAX_RESPONSE_BYTES = 12 << 20;
 
   private KeyCommands() {}
 
@@ -57,8 +57,8 @@ public final class KeyCommands {
         context.rows().releaseSavepoint();
       }
       DeleteRangeResponse response = deleteRange(writer, request);
-      if (response.getSerializedSize() > MAX_ANSWER_BYTES) {
-        throw KeyQueries.answerAbove(MAX_ANSWER_BYTES);
+      if (response.getSerializedSize() > MAX_RESPONSE_BYTES) {
+        throw KeyQueries.responseAbove(MAX_RESPONSE_BYTES);
       }
       writer.finish();
       return Outcome.newBuilder().setDeleteRange(response).build();

@@ -72,7 +72,7 @@ public final class KeyQueries {
     }
   }
 
-  static TrivetException answerAbove(long maxBytes) {
+  static TrivetException responseAbove(long maxBytes) {
     return ErrorCode.RESPONSE_TOO_LARGE.exception(
         "the answer would have more than "
             + Math.max(0, maxBytes)

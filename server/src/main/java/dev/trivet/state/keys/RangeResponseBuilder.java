@@ -101,7 +101,7 @@ final class RangeResponseBuilder implements KeyWalk.Visitor {
 
   private void requireRoom() {
     if (bytes > maxBytes) {
-      throw KeyQueries.answerAbove(maxBytes);
+      throw KeyQueries.responseAbove(maxBytes);
     }
   }
 

@@ -30,7 +30,7 @@ final class Transaction {
   private final KeyWriter writer;
   private final Rows scanned;
   private int at;
-  private long answerBytes;
+  private long responseBytes;
 
   private Transaction(KeyWriter writer) {
     this.writer = writer;
@@ -97,7 +97,7 @@ final class Transaction {
           writer.countFound(writer.current(range.getKey().toByteArray()), 1);
         }
         response.setResponseRange(
-            KeyQueries.range(scanned, range, KeyCommands.MAX_ANSWER_BYTES - answerBytes));
+            KeyQueries.range(scanned, range, KeyCommands.MAX_RESPONSE_BYTES - responseBytes));
       }
       case REQUEST_PUT ->
           response.setResponsePut(KeyCommands.put(writer, operation.getRequestPut()));
@@ -107,17 +107,17 @@ final class Transaction {
       case REQUEST_TXN -> response.setResponseTxn(run(operation.getRequestTxn()));
       case REQUEST_NOT_SET -> throw ErrorCode.KEY_NOT_FOUND.exception();
     }
-    ResponseOp answer = response.build();
+    ResponseOp result = response.build();
     if (!operation.hasRequestTxn()) {
-      count(answer);
+      count(result);
     }
-    return answer;
+    return result;
   }
 
-  private void count(ResponseOp answer) {
-    answerBytes += answer.getSerializedSize();
-    if (answerBytes > KeyCommands.MAX_ANSWER_BYTES) {
-      throw KeyQueries.answerAbove(KeyCommands.MAX_ANSWER_BYTES);
+  private void count(ResponseOp result) {
+    responseBytes += result.getSerializedSize();
+    if (responseBytes > KeyCommands.MAX_RESPONSE_BYTES) {
+      throw KeyQueries.responseAbove(KeyCommands.MAX_RESPONSE_BYTES);
     }
   }
 }

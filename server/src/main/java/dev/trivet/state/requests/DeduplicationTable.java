@@ -36,7 +36,7 @@ public final class DeduplicationTable {
   static final int MAX_LANES = 1_024;
 
   /** A larger response is not stored. A retry then only learns that the request was applied. */
-  static final int MAX_ANSWER_BYTES = 64 << 10;
+  static final int MAX_RESPONSE_BYTES = 64 << 10;
 
   private DeduplicationTable() {}
 
@@ -83,7 +83,7 @@ public final class DeduplicationTable {
       return outcome;
     }
     RequestAnswer.Builder response = RequestAnswer.newBuilder().setSequence(id.getSequence());
-    if (outcome.getSerializedSize() <= MAX_ANSWER_BYTES) {
+    if (outcome.getSerializedSize() <= MAX_RESPONSE_BYTES) {
       response.setOutcome(outcome);
     }
     context.rows().put(Table.REQUEST, row, response.build().toByteArray());
@@ -97,7 +97,7 @@ public final class DeduplicationTable {
     try {
       return DeepMessages.read(RequestAnswer.parser(), ByteBuffer.wrap(row));
     } catch (IOException e) {
-      throw new IllegalStateException("the row of a request's answer cannot be read", e);
+      throw new IllegalStateException("the row of a request's response cannot be read", e);
     }
   }
 }

@@ -51,8 +51,8 @@ public final class Mutations {
     SessionRecord session;
     try {
       session = SessionCommands.requireLive(context, command.getSessionId());
-    } catch (TrivetException refusal) {
-      return reject(refusal);
+    } catch (TrivetException rejection) {
+      return reject(rejection);
     }
     if (command.getFinishInodesCount() > 0) {
       Outcome unfinished = workOffDeferred(context, session);
@@ -203,9 +203,9 @@ public final class Mutations {
       }
 
       return Outcome.newBuilder().setMutate(result).build();
-    } catch (TrivetException refusal) {
+    } catch (TrivetException rejection) {
       context.rollback();
-      return DelegationOperations.reject(context, session.getSessionId(), refusal);
+      return DelegationOperations.reject(context, session.getSessionId(), rejection);
     }
   }
 
@@ -268,8 +268,8 @@ public final class Mutations {
     return ErrorCode.INVALID_ARGUMENT.exception("an operation says nothing");
   }
 
-  static Outcome reject(TrivetException refusal) {
-    String message = refusal.getMessage();
-    return EntryContext.reject(refusal.code(), message == null ? refusal.code().text() : message);
+  static Outcome reject(TrivetException rejection) {
+    String message = rejection.getMessage();
+    return EntryContext.reject(rejection.code(), message == null ? rejection.code().text() : message);
   }
 }

@@ -74,7 +74,7 @@ final class ResponseMemoryBudgetTest {
   /** A call that is over as soon as it has its response. */
   private void answer(Inbox<String> inbox, LongFunction<String> work) {
     try (Context.CancellableContext call = Context.current().withCancellation()) {
-      responseMemoryBudget.answer(
+      responseMemoryBudget.respond(
           inbox,
           call,
           maxBytes -> {

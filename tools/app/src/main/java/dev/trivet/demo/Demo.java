@@ -69,7 +69,7 @@ final class Demo implements AutoCloseable {
     narrator.say(
         "writers stopped: %d writes acknowledged, %d with unknown outcome, %d rejected"
             .formatted(
-                writers.acknowledged().size(), writers.unknown().size(), writers.refused().size()));
+                writers.acknowledged().size(), writers.unknown().size(), writers.rejected().size()));
     narrator.check(
         "every acknowledged write was applied exactly once",
         KeyProof.faults(writers, client.keys()));
@@ -99,7 +99,7 @@ final class Demo implements AutoCloseable {
     for (NodeProcess node : cluster.nodes()) {
       start(node);
     }
-    narrator.say(SIZE + " nodes starting in " + Narrator.shorten(kept.folder()));
+    narrator.say(SIZE + " nodes starting in " + Narrator.shorten(kept.directory()));
     awaitHealthy("the cluster is healthy");
     narrator.say("the leader is " + leader().map(MemberStatus::getName).orElse("unknown"));
   }
@@ -108,7 +108,7 @@ final class Demo implements AutoCloseable {
     cluster.start(node);
     kept.remember(DemoPidFile.Role.NODE, node.pid());
     // For users who want to kill a node themselves, as the quickstart does.
-    Files.writeString(kept.folder().resolve(node.name() + ".pid"), node.pid() + "\n");
+    Files.writeString(kept.directory().resolve(node.name() + ".pid"), node.pid() + "\n");
   }
 
   private NodeProcess killLeader(Writers writers) throws InterruptedException {

@@ -47,14 +47,14 @@ public final class DemoCommand implements Callable<Integer> {
     if (cleans) {
       int ended = kept.end();
       kept.delete();
-      narrator.line("ended " + ended + " processes, deleted " + kept.folder());
+      narrator.line("ended " + ended + " processes, deleted " + kept.directory());
       return 0;
     }
     kept.begin();
     Thread atEnd = new Thread(() -> endQuietly(kept), "demo-end");
     Runtime.getRuntime().addShutdownHook(atEnd);
     boolean staysRunning = false;
-    try (Demo demo = new Demo(cluster(kept.folder()), kept, narrator)) {
+    try (Demo demo = new Demo(cluster(kept.directory()), kept, narrator)) {
       demo.run();
       staysRunning = keeps;
       if (keeps) {
@@ -69,7 +69,7 @@ public final class DemoCommand implements Callable<Integer> {
     if (!narrator.broken().isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
           "failed: %s; the nodes' logs are in %s"
-              .formatted(String.join("; ", narrator.broken()), kept.folder()));
+              .formatted(String.join("; ", narrator.broken()), kept.directory()));
     }
     if (!keeps) {
       kept.delete();

@@ -30,16 +30,16 @@ final class DemoPidFile {
   private static final long END_SECONDS = 15;
   private static final int START_FIELD = 22;
 
-  private final Path folder;
+  private final Path directory;
   private final Path file;
 
-  DemoPidFile(Path folder) {
-    this.folder = folder;
-    this.file = folder.resolve("demo-processes");
+  DemoPidFile(Path directory) {
+    this.directory = directory;
+    this.file = directory.resolve("demo-processes");
   }
 
-  Path folder() {
-    return folder;
+  Path directory() {
+    return directory;
   }
 
   /**
@@ -60,7 +60,7 @@ final class DemoPidFile {
               + "; stop it with 'trivet demo --clean'");
     }
     delete();
-    PrivateDirectory.create(folder);
+    PrivateDirectory.create(directory);
     Files.createFile(file);
   }
 
@@ -100,7 +100,7 @@ final class DemoPidFile {
       end(running);
       count += running.size();
     }
-    for (Path left : Mounts.below(folder)) {
+    for (Path left : Mounts.below(directory)) {
       int errno = Mounts.detach(left);
       if (errno != 0) {
         throw ErrorCode.LOCAL_IO.exception("cannot detach " + left + ": errno " + errno);
@@ -125,25 +125,25 @@ final class DemoPidFile {
 
   /** Deletes the directory if it exists. */
   void delete() throws IOException {
-    if (!Files.exists(folder)) {
+    if (!Files.exists(directory)) {
       return;
     }
     if (!Files.exists(file)) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          folder + " is not a demo directory: " + file.getFileName() + " is missing");
+          directory + " is not a demo directory: " + file.getFileName() + " is missing");
     }
-    if (!Mounts.below(folder).isEmpty()) {
+    if (!Mounts.below(directory).isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "a volume is still mounted at " + Mounts.below(folder));
+          "a volume is still mounted at " + Mounts.below(directory));
     }
     // The marker file is deleted after all others, so a half-deleted directory is still recognized.
-    for (Path path : Directories.deepestFirst(folder)) {
-      if (!path.equals(file) && !path.equals(folder)) {
+    for (Path path : Directories.deepestFirst(directory)) {
+      if (!path.equals(file) && !path.equals(directory)) {
         Files.deleteIfExists(path);
       }
     }
     Files.deleteIfExists(file);
-    Files.deleteIfExists(folder);
+    Files.deleteIfExists(directory);
   }
 
   /** A process's start time in ticks since boot (proc(5)); empty if it is gone. */

@@ -60,7 +60,7 @@ final class KeyProof {
         });
     writers.unknown().forEach(number -> found.remove(Writers.key(number)));
     writers
-        .refused()
+        .rejected()
         .forEach(number -> {
           if (found.remove(Writers.key(number)) != null) {
             fault("number " + number + " was reported as not applied, but exists");

@@ -38,8 +38,8 @@ final class VolumeAct implements Act {
     this.cluster = cluster;
     this.kept = kept;
     this.narrator = narrator;
-    this.directory = kept.folder().resolve("volume");
-    this.log = kept.folder().resolve("mount.log");
+    this.directory = kept.directory().resolve("volume");
+    this.log = kept.directory().resolve("mount.log");
   }
 
   @Override

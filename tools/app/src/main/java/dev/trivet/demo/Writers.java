@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * outcome of each is recorded.
  *
  * <p>Invariant: once all threads have ended, every attempted number is in exactly one of {@code
- * acknowledged}, {@code unknown} and {@code refused}.
+ * acknowledged}, {@code unknown} and {@code rejected}.
  */
 final class Writers {
   static final String PREFIX = "demo/";
@@ -27,7 +27,7 @@ final class Writers {
   private final AtomicInteger nextNumber = new AtomicInteger(1);
   private final Map<Integer, Long> acknowledged = new ConcurrentHashMap<>();
   private final Set<Integer> unknown = ConcurrentHashMap.newKeySet();
-  private final Set<Integer> refused = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> rejected = ConcurrentHashMap.newKeySet();
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean isStopping;
 
@@ -66,8 +66,8 @@ final class Writers {
   }
 
   /** Numbers whose write was rejected, and which must never be visible. */
-  Set<Integer> refused() {
-    return refused;
+  Set<Integer> rejected() {
+    return rejected;
   }
 
   /** Forgets the longest pause so far. */
@@ -97,17 +97,17 @@ final class Writers {
       }
       try {
         acknowledged.put(number, keys.put(key(number), value(number)).getHeader().getRevision());
-        answered();
+        completed();
       } catch (TrivetException e) {
         switch (e.code().effect()) {
           case UNKNOWN -> unknown.add(number);
-          default -> refused.add(number);
+          default -> rejected.add(number);
         }
       }
     }
   }
 
-  private synchronized void answered() {
+  private synchronized void completed() {
     long now = System.nanoTime();
     longestPauseNanos = Math.max(longestPauseNanos, now - lastResponseNanos);
     lastResponseNanos = now;

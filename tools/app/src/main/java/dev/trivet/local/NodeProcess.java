@@ -21,7 +21,7 @@ public final class NodeProcess {
   private static final long END_SECONDS = 30;
 
   private final String name;
-  private final Path folder;
+  private final Path directory;
   private final Addresses addresses;
   private final List<String> prefix;
   private @Nullable Process process;
@@ -38,9 +38,9 @@ public final class NodeProcess {
   /**
    * @param prefix a command that runs the program that follows it, in its own process; may be empty
    */
-  public NodeProcess(String name, Path folder, Addresses addresses, List<String> prefix) {
+  public NodeProcess(String name, Path directory, Addresses addresses, List<String> prefix) {
     this.name = name;
-    this.folder = folder;
+    this.directory = directory;
     this.addresses = addresses;
     this.prefix = List.copyOf(prefix);
   }
@@ -50,13 +50,13 @@ public final class NodeProcess {
   }
 
   /** Holds the node's data. */
-  public Path folder() {
-    return folder;
+  public Path directory() {
+    return directory;
   }
 
   /** The node's output, next to its directory. Each start appends to it. */
   public Path logFile() {
-    return folder.resolveSibling(name + ".log");
+    return directory.resolveSibling(name + ".log");
   }
 
   /** Where clients reach it, host:port. */
@@ -100,7 +100,7 @@ public final class NodeProcess {
    */
   void start(List<String> java, String initial, List<String> moreOptions) throws IOException {
     List<String> command = new ArrayList<>(java);
-    command.addAll(List.of("serve", "--name", name, "--data", folder.toString()));
+    command.addAll(List.of("serve", "--name", name, "--data", directory.toString()));
     command.addAll(List.of("--raft", addresses.raft(), "--peer", addresses.peer()));
     command.addAll(List.of("--client", addresses.client()));
     command.addAll(List.of("--initial", initial));
@@ -120,7 +120,7 @@ public final class NodeProcess {
     if (isRunning()) {
       throw new IllegalStateException(name + " is already running as process " + pid());
     }
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     List<String> whole = new ArrayList<>(prefix);
     whole.addAll(command);
     process =

@@ -94,7 +94,7 @@ final class DiskSyncs implements AutoCloseable {
     }
   }
 
-  /** Some network file systems have no sync for directories, and answer with EINVAL. */
+  /** Some network file systems have no sync for directories, and fail with EINVAL. */
   static void force(FileChannel directory) throws IOException {
     try {
       directory.force(true);

@@ -90,7 +90,7 @@ final class ClosedLoop {
       long nanos = System.nanoTime() - sentNanos;
       if (failure.isEmpty()) {
         for (int i = 0; i < operations; i++) {
-          meter.answered(nanos);
+          meter.completed(nanos);
         }
         next();
       } else {

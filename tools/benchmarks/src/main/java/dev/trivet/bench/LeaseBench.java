@@ -147,10 +147,10 @@ public final class LeaseBench {
     }
   }
 
-  private void answered(long id, long ttlSeconds) {
+  private void completed(long id, long ttlSeconds) {
     int lease = Math.toIntExact(id - firstId);
     if (ttlSeconds > 0) {
-      meter.answered(System.nanoTime() - dueNanos[lease]);
+      meter.completed(System.nanoTime() - dueNanos[lease]);
     } else {
       meter.failed("lease " + id + " is gone");
     }
@@ -178,7 +178,7 @@ public final class LeaseBench {
       } catch (IOException e) {
         throw new IllegalStateException("failed to parse a response", e);
       }
-      answered(id, ttlSeconds);
+      completed(id, ttlSeconds);
     }
 
     @Override

@@ -13,7 +13,7 @@ final class Meter {
   private long fromNanos;
   private double seconds;
 
-  void answered(long nanos) {
+  void completed(long nanos) {
     if (isCounting) {
       latencies.recordValue(Math.max(0, nanos));
     }

@@ -165,7 +165,7 @@ public final class S3Bench implements AutoCloseable {
             case PUT -> put();
             case GET -> get();
           }
-          meter.answered(System.nanoTime() - start);
+          meter.completed(System.nanoTime() - start);
         } catch (IOException e) {
           meter.failed(String.valueOf(e.getMessage()));
         }

@@ -239,7 +239,7 @@ public final class WatchBench {
           }
           last[chain] = number;
         }
-        meter.answered(now - Stamp.nanos(bytes, end));
+        meter.completed(now - Stamp.nanos(bytes, end));
       }
     }
 

@@ -39,7 +39,7 @@ final class Inventory implements AutoCloseable {
     /** The entire bucket, by the server's markers. */
     PLAIN,
     /** A {@link PrefixWalk}. */
-    BY_FOLDER,
+    BY_PREFIX,
     /** Only if the others differ: another walk, with a wide overlap. */
     DECIDING
   }
@@ -55,10 +55,10 @@ final class Inventory implements AutoCloseable {
     }
   }
 
-  /** The second listing enters this many folders, and one more for so many entries. */
-  private static final int MIN_FOLDERS = 100;
+  /** The second listing enters this many prefixes, and one more for so many entries. */
+  private static final int MIN_PREFIXES = 100;
 
-  private static final int ENTRIES_PER_FOLDER = 20;
+  private static final int ENTRIES_PER_PREFIX = 20;
   private static final String END_OF_KEY = "\0\0";
 
   private final SourceBucket bucket;
@@ -94,13 +94,13 @@ final class Inventory implements AutoCloseable {
     Digest current =
         bucket.hasVersions() ? list(Listing.CURRENT, each -> plain(bucket.current(), each)) : null;
     Digest plain = list(Listing.PLAIN, each -> plain(bucket, each));
-    long maxFolders = MIN_FOLDERS + plain.entries / ENTRIES_PER_FOLDER;
-    Digest byFolder =
+    long maxPrefixes = MIN_PREFIXES + plain.entries / ENTRIES_PER_PREFIX;
+    Digest byPrefix =
         list(
-            Listing.BY_FOLDER,
-            new PrefixWalk(bucket, pageSize - 1, Overlap.ONE_KEY, maxFolders)::forEach);
+            Listing.BY_PREFIX,
+            new PrefixWalk(bucket, pageSize - 1, Overlap.ONE_KEY, maxPrefixes)::forEach);
     if (!failures.isEmpty()
-        || plain.versions != byFolder.versions
+        || plain.versions != byPrefix.versions
         || (current != null && current.currentKeys != plain.currentKeys)) {
       var _ =
           list(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param next where the server says to continue; null if it does not
  */
 record ListingPage(
-    List<SourceVersion> entries, List<Folder> folders, boolean isTruncated, @Nullable Marker next) {
+    List<SourceVersion> entries, List<CommonPrefix> prefixes, boolean isTruncated, @Nullable Marker next) {
   /** What URL encoding never leaves in a text. */
   private static final Pattern NOT_ENCODED = Pattern.compile("[^!-~]|%(?!\\p{XDigit}{2})");
 
@@ -42,7 +42,7 @@ record ListingPage(
    *
    * @param sent as the response spells it, which is the real name if the server did not encode it
    */
-  record Folder(String name, String sent) {}
+  record CommonPrefix(String name, String sent) {}
 
   static ListingPage parse(String document, SourceBucket bucket) throws IOException {
     S3Xml root = S3Xml.parse(document);
@@ -53,15 +53,15 @@ record ListingPage(
     }
     boolean isEncoded = root.has("EncodingType", "url");
     List<SourceVersion> entries = new ArrayList<>();
-    List<Folder> folders = new ArrayList<>();
+    List<CommonPrefix> prefixes = new ArrayList<>();
     for (S3Xml element : root.children()) {
       switch (element.name()) {
         case "Contents", "Version", "DeleteMarker" ->
             entries.add(entry(element, isEncoded, bucket));
         case "CommonPrefixes" -> {
           for (S3Xml prefix : element.all("Prefix")) {
-            folders.add(
-                new Folder(isEncoded ? decoded(prefix.text()) : prefix.text(), prefix.text()));
+            prefixes.add(
+                new CommonPrefix(isEncoded ? decoded(prefix.text()) : prefix.text(), prefix.text()));
           }
         }
         default -> {}
@@ -70,11 +70,11 @@ record ListingPage(
     String key = root.textOf("NextKeyMarker");
     String token = root.textOf("NextContinuationToken");
     if (isEncoded && !key.isEmpty()) {
-      key = keyMarker(key, new ListingPage(entries, folders, true, null).names());
+      key = keyMarker(key, new ListingPage(entries, prefixes, true, null).names());
     }
     return new ListingPage(
         entries,
-        folders,
+        prefixes,
         isTruncated,
         key.isEmpty() && token.isEmpty()
             ? null
@@ -119,13 +119,13 @@ record ListingPage(
   }
 
   boolean isEmpty() {
-    return entries.isEmpty() && folders.isEmpty();
+    return entries.isEmpty() && prefixes.isEmpty();
   }
 
-  /** The keys and folders, in S3's order. */
+  /** The keys and prefixes, in S3's order. */
   List<String> names() {
     return Stream.concat(
-            entries.stream().map(SourceVersion::key), folders.stream().map(Folder::name))
+            entries.stream().map(SourceVersion::key), prefixes.stream().map(CommonPrefix::name))
         .distinct()
         .sorted(ObjectListing.KEY_ORDER)
         .toList();
@@ -134,10 +134,10 @@ record ListingPage(
   /** What this page has and the other one lacks. */
   ListingPage without(ListingPage other) {
     Set<SourceVersion> oldEntries = new HashSet<>(other.entries);
-    Set<Folder> oldFolders = new HashSet<>(other.folders);
+    Set<CommonPrefix> oldPrefixes = new HashSet<>(other.prefixes);
     return new ListingPage(
         entries.stream().filter(entry -> !oldEntries.contains(entry)).toList(),
-        folders.stream().filter(folder -> !oldFolders.contains(folder)).toList(),
+        prefixes.stream().filter(each -> !oldPrefixes.contains(each)).toList(),
         isTruncated,
         next);
   }

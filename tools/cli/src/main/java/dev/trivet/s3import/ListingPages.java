@@ -49,9 +49,9 @@ final class ListingPages {
   private long pagesWithNewKeys;
 
   /**
-   * @param byFolder whether the keys below a further slash are reported as one folder
+   * @param byPrefix whether the keys below a further slash are reported as one common prefix
    */
-  ListingPages(SourceBucket bucket, String prefix, boolean byFolder, int size, Overlap overlap) {
+  ListingPages(SourceBucket bucket, String prefix, boolean byPrefix, int size, Overlap overlap) {
     S3Request list = S3Request.of(bucket.name());
     this.bucket = bucket;
     this.overlap = overlap;
@@ -60,7 +60,7 @@ final class ListingPages {
         (bucket.hasVersions() ? list.with("versions") : list.with("list-type", "2"))
             .with("encoding-type", "url")
             .with("prefix", prefix)
-            .with("delimiter", byFolder ? "/" : "")
+            .with("delimiter", byPrefix ? "/" : "")
             .with("max-keys", Integer.toString(size));
   }
 
@@ -146,7 +146,7 @@ final class ListingPages {
     pagesWithoutNewKeys = 0;
     require(
         !fresh.entries().equals(checkpoint.entries())
-            || !fresh.folders().equals(checkpoint.folders()));
+            || !fresh.prefixes().equals(checkpoint.prefixes()));
     if (Long.bitCount(++pagesWithNewKeys) == 1) {
       checkpoint = fresh;
     }

@@ -1,44 +1,44 @@
 package dev.trivet.s3import;
 
-import dev.trivet.s3import.ListingPage.Folder;
+import dev.trivet.s3import.ListingPage.CommonPrefix;
 import dev.trivet.s3import.ListingPages.Overlap;
 import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * Lists a bucket folder by folder, in overlapping pages. That finds the keys which a server skips
+ * Lists a bucket prefix by prefix, in overlapping pages. That finds the keys which a server skips
  * in a plain listing because it walks a tree in another order than S3's. Not thread-safe.
  */
 final class PrefixWalk {
-  /** Each level keeps pages in memory, so a deeper folder is listed with all that is below it. */
+  /** Each level keeps pages in memory, so a deeper prefix is listed with all that is below it. */
   private static final int MAX_DEPTH = 8;
 
   private final SourceBucket bucket;
   private final int pageSize;
   private final Overlap overlap;
-  private long foldersLeft;
+  private long prefixesLeft;
 
   /**
-   * @param maxFolders each folder costs a request, so one whose subfolders would exceed this number
+   * @param maxPrefixes each prefix costs a request, so one whose longer prefixes would exceed this number
    *     is listed with all that is below it
    */
-  PrefixWalk(SourceBucket bucket, int pageSize, Overlap overlap, long maxFolders) {
+  PrefixWalk(SourceBucket bucket, int pageSize, Overlap overlap, long maxPrefixes) {
     this.bucket = bucket;
     this.pageSize = pageSize;
     this.overlap = overlap;
-    this.foldersLeft = maxFolders;
+    this.prefixesLeft = maxPrefixes;
   }
 
   void forEach(Consumer<SourceVersion> action) throws IOException {
     var _ = walk("", 0, action);
   }
 
-  /** Returns whether the folder has anything. */
+  /** Returns whether the prefix has anything. */
   private boolean walk(String prefix, int depth, Consumer<SourceVersion> action)
       throws IOException {
     ListingPages pages = new ListingPages(bucket, prefix, depth < MAX_DEPTH, pageSize, overlap);
     ListingPage page = pages.next();
-    if (page.folders().size() > Math.max(foldersLeft, 0)) {
+    if (page.prefixes().size() > Math.max(prefixesLeft, 0)) {
       pages = new ListingPages(bucket, prefix, false, pageSize, overlap);
       page = pages.next();
     }
@@ -46,9 +46,9 @@ final class PrefixWalk {
     while (true) {
       hasAny |= !page.isEmpty();
       page.entries().forEach(action);
-      foldersLeft -= page.folders().size();
-      for (Folder directory : page.folders()) {
-        // Ceph does not encode the folders of a listing of versions, although it says so.
+      prefixesLeft -= page.prefixes().size();
+      for (CommonPrefix directory : page.prefixes()) {
+        // Ceph does not encode the prefixes of a listing of versions, although it says so.
         if (!descend(prefix, directory.name(), depth, action)
             && !directory.sent().equals(directory.name())) {
           var _ = descend(prefix, directory.sent(), depth, action);

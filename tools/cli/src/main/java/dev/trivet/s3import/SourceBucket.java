@@ -50,7 +50,7 @@ record SourceBucket(S3Source source, String name, boolean hasVersions, boolean h
     return SourceVersion.newestFirst(versions);
   }
 
-  /** Asks for the version itself, so the answer does not depend on a listing. */
+  /** Asks for the version itself, so the result does not depend on a listing. */
   boolean has(SourceVersion version) throws IOException {
     try {
       var _ = source.head(request(version));

@@ -65,7 +65,7 @@ final class FileRequests {
 
   /** Returns true if the request only serves to drop pages, and has its reply. */
   boolean respondForPages(FileSystem files, Request request) {
-    return sharing != null && sharing.pages().answer(files, request);
+    return sharing != null && sharing.pages().handle(files, request);
   }
 
   /** Sends the reply of any request that has succeeded. That of a write may follow later. */

@@ -155,10 +155,10 @@ public final class KernelPages {
     }
   }
 
-  /** As {@link PageDropper#answer}. */
-  public boolean answer(FileSystem files, Request request) {
+  /** As {@link PageDropper#handle}. */
+  public boolean handle(FileSystem files, Request request) {
     Kernel connected = kernel;
-    return connected != null && connected.dropper().answer(files, request);
+    return connected != null && connected.dropper().handle(files, request);
   }
 
   /** Whether an OPEN only serves to drop the file's pages. */

@@ -220,7 +220,7 @@ final class PageDropper {
   }
 
   /** Must see every request. Returns true if it was for the hidden directory and has its reply. */
-  boolean answer(FileSystem files, Request request) {
+  boolean handle(FileSystem files, Request request) {
     boolean isLookup = request.opcode() == Opcode.LOOKUP;
     boolean isGetattr = request.opcode() == Opcode.GETATTR;
     if (request.node() >= 0) {

@@ -90,7 +90,7 @@ public final class MultipartUploads {
       try (InputStream bytes = content.open()) {
         return send(name, bytes);
       } catch (TrivetException error) {
-        if (!hasNewToken && context.tokens().areRefusedBy(error.code())) {
+        if (!hasNewToken && context.tokens().areRejectedBy(error.code())) {
           hasNewToken = true;
           continue;
         }

@@ -63,7 +63,7 @@ final class CredentialOffer {
   /** Adds the call to those that a handler serves. */
   static DriverConnection.Handler accepting(TrivetClient client, DriverConnection.Handler others) {
     return (path, request) ->
-        path.equals(CALL) ? accept(connectionsOf(client), request) : others.answer(path, request);
+        path.equals(CALL) ? accept(connectionsOf(client), request) : others.handle(path, request);
   }
 
   private static Json accept(FrameClient connections, Json offer) {

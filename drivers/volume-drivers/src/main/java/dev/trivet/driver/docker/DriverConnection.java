@@ -30,7 +30,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
   /** Implements the calls. May block. */
   interface Handler {
     /** The response, or null if there is no such call. */
-    @Nullable Json answer(String path, Json request);
+    @Nullable Json handle(String path, Json request);
   }
 
   private final Handler driver;
@@ -54,7 +54,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     calls.register();
     Thread.ofVirtual()
         .name("trivet-driver-call")
-        .start(() -> send(connection, isPost ? answer(path, body) : null, staysOpen));
+        .start(() -> send(connection, isPost ? handle(path, body) : null, staysOpen));
   }
 
   @Override
@@ -63,7 +63,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     var _ = connection.close();
   }
 
-  private @Nullable Json answer(String path, String body) {
+  private @Nullable Json handle(String path, String body) {
     Json request;
     try {
       request = body.isBlank() ? Json.object() : Json.parse(body);
@@ -74,7 +74,7 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
       return VolumeDriver.error("the call's body is not a JSON object");
     }
     try {
-      return driver.answer(path, request);
+      return driver.handle(path, request);
     } catch (RuntimeException e) {
       // Catches everything: without a response, the Docker daemon would wait forever.
       LOG.error("{} failed", path, e);
@@ -82,13 +82,13 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     }
   }
 
-  private void send(ChannelHandlerContext connection, @Nullable Json answer, boolean staysOpen) {
-    Json json = answer == null ? VolumeDriver.error("there is no such call") : answer;
+  private void send(ChannelHandlerContext connection, @Nullable Json response, boolean staysOpen) {
+    Json json = response == null ? VolumeDriver.error("there is no such call") : response;
     byte[] body = json.toString().getBytes(StandardCharsets.UTF_8);
     DefaultFullHttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
-            answer == null ? HttpResponseStatus.NOT_FOUND : HttpResponseStatus.OK,
+            response == null ? HttpResponseStatus.NOT_FOUND : HttpResponseStatus.OK,
             Unpooled.wrappedBuffer(body));
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE);
     response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);

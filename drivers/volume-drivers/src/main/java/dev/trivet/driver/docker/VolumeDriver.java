@@ -74,7 +74,7 @@ final class VolumeDriver {
   }
 
   /** The response to a call, or null if the API has no such path. */
-  @Nullable Json answer(String path, Json request) {
+  @Nullable Json handle(String path, Json request) {
     CallDeadline deadline = new CallDeadline(LIMIT);
     CallDeadline patient = new CallDeadline(wait.plus(LIMIT));
     try {

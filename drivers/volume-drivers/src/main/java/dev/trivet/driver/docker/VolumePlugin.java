@@ -67,7 +67,7 @@ public final class VolumePlugin implements AutoCloseable {
               wait,
               this::handOver);
       this.socket =
-          PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::answer));
+          PluginSocket.serve(paths.socket(), CredentialOffer.accepting(client, driver::handle));
     } catch (IOException | RuntimeException e) {
       spares.close();
       catalog.close();

@@ -91,7 +91,7 @@ final class LiveMountsTest {
       mounts.mount("v", "container", in(LONG));
       mounts.mount("v", "container", in(LONG));
 
-      var _ = driver.answer("/Plugin.Activate", Json.object());
+      var _ = driver.handle("/Plugin.Activate", Json.object());
       mounts.unmount("v", "container", in(LONG));
     }
 

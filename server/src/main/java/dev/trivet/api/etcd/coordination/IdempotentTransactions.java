@@ -51,17 +51,17 @@ final class IdempotentTransactions {
    *
    * @param isNew false if it was retried, in which case its reads may be stale
    */
-  record Answer(TxnResponse response, boolean isNew) {}
+  record Result(TxnResponse response, boolean isNew) {}
 
   /**
    * Executes a transaction exactly once.
    *
    * @throws TrivetException OUTCOME_UNKNOWN only when a limit was reached
    */
-  Answer make(TxnRequest request) {
+  Result make(TxnRequest request) {
     RequestId last = free.pollFirst();
     if (last == null) {
-      return new Answer(calls.txn(request), true);
+      return new Result(calls.txn(request), true);
     }
     RequestId number = last.toBuilder().setSequence(last.getSequence() + 1).build();
     try {
@@ -76,12 +76,12 @@ final class IdempotentTransactions {
     return code.isTransient() && code != ErrorCode.STOPPING;
   }
 
-  private Answer retryUntilDecided(TxnRequest request) {
+  private Result retryUntilDecided(TxnRequest request) {
     long begin = System.nanoTime();
     boolean isNew = true;
     while (true) {
       try {
-        return new Answer(calls.txn(request), isNew);
+        return new Result(calls.txn(request), isNew);
       } catch (TrivetException e) {
         isNew = isNew && e.code() != ErrorCode.OUTCOME_UNKNOWN;
         if (isNew || !isRetriable(e.code()) || System.nanoTime() - begin > LIMIT_NANOS) {

@@ -148,7 +148,7 @@ final class WaitQueue {
             .addFailure(put)
             .addFailure(range(first(name)))
             .build();
-    IdempotentTransactions.Answer reply = inOwnTime(() -> sure.make(request));
+    IdempotentTransactions.Result reply = inOwnTime(() -> sure.make(request));
     TxnResponse taken = reply.response();
     KeyValue first = taken.getResponses(1).getResponseRange().getKvs(0);
     KeyValue before = taken.getResponses(0).getResponsePut().getPrevKv();

@@ -31,10 +31,10 @@ public final class HttpConnections {
   private final UnreadResponses unreadResponses;
 
   /**
-   * @param answerBytes the limit for the unread responses of all connections together
+   * @param responseBytes the limit for the unread responses of all connections together
    */
-  public HttpConnections(HttpRoutes routes, CrossOrigin origins, Executor calls, long answerBytes) {
-    this(new HttpDispatcher(routes, origins, calls), answerBytes, IDLE_TIMEOUT);
+  public HttpConnections(HttpRoutes routes, CrossOrigin origins, Executor calls, long responseBytes) {
+    this(new HttpDispatcher(routes, origins, calls), responseBytes, IDLE_TIMEOUT);
   }
 
   HttpConnections(HttpDispatcher dispatcher, long responseBytes, Duration idleTimeout) {

@@ -28,7 +28,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
    */
   void dispatch(HttpRequest request, ByteString body, HttpExchange exchange) {
     if (request.method().equals(HttpMethod.OPTIONS)) {
-      // A CORS preflight request. The response's headers answer it, whatever the path.
+      // A CORS preflight request. The response's headers respond to it, whatever the path.
       exchange.whole(HttpReply.text(200, ""));
       return;
     }
@@ -69,7 +69,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
     try {
       calls.execute(() -> {
         try (memory) {
-          exchange.whole(answer(call));
+          exchange.whole(handle(call));
         }
       });
     } catch (RejectedExecutionException e) {
@@ -85,7 +85,7 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
     }
     String origin = request.headers().get(HttpHeaderNames.ORIGIN, "");
     return originsOf(request).isAllowed(origin, request.headers().get(HttpHeaderNames.HOST, ""))
-        ? WebSocketUpgrade.refusal(request)
+        ? WebSocketUpgrade.rejection(request)
         : "pages from " + origin + " may not open a WebSocket here: see --cors";
   }
 
@@ -93,13 +93,13 @@ record HttpDispatcher(HttpRoutes routes, CrossOrigin origins, Executor calls) {
     return routes.isSameOriginOnly(request.uri()) ? CrossOrigin.NONE : origins;
   }
 
-  private HttpReply answer(HttpCall call) {
+  private HttpReply handle(HttpCall call) {
     HttpHandler handler = routes.findHandler(call.path());
     if (handler == null) {
       return HttpReply.text(404, "404 page not found\n");
     }
     try {
-      return handler.answer(call);
+      return handler.handle(call);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return HttpReply.text(503, "the node stops\n");

@@ -9,7 +9,7 @@ public interface HttpHandler {
    *
    * @throws InterruptedException when the port closes
    */
-  HttpReply answer(HttpCall call) throws InterruptedException;
+  HttpReply handle(HttpCall call) throws InterruptedException;
 
   /**
    * Whether the paths of this handler are closed to web pages of other origins, whatever {@link

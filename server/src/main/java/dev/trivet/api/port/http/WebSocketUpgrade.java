@@ -49,7 +49,7 @@ final class WebSocketUpgrade {
   }
 
   /** The reason to reject the upgrade; empty if it is valid. */
-  static String refusal(HttpRequest request) {
+  static String rejection(HttpRequest request) {
     if (!request.headers().contains(HttpHeaderNames.SEC_WEBSOCKET_KEY)) {
       return "the header Sec-WebSocket-Key is missing";
     }

@@ -30,7 +30,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class ResponseBackpressure extends ServerTransportFilter implements ServerInterceptor {
   private static final Attributes.Key<AtomicLong> WAITING =
-      Attributes.Key.create("dev.trivet.answers-waiting");
+      Attributes.Key.create("dev.trivet.responses-waiting");
 
   /** Smaller ones are bounded by the number of calls. */
   private static final int SMALL_BYTES = 4 << 10;
@@ -133,7 +133,7 @@ public final class ResponseBackpressure extends ServerTransportFilter implements
 
     @Override
     public void sendMessage(A message) {
-      int size = message instanceof MessageLite answer ? answer.getSerializedSize() : 0;
+      int size = message instanceof MessageLite response ? response.getSerializedSize() : 0;
       if (size > SMALL_BYTES && !reserve(size)) {
         isRejected = true;
         boolean isRead = reads.contains(getMethodDescriptor().getFullMethodName());

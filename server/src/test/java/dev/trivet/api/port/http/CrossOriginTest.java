@@ -131,7 +131,7 @@ final class CrossOriginTest {
 
   private static final class SameOriginOnly implements HttpHandler {
     @Override
-    public HttpReply answer(HttpCall call) {
+    public HttpReply handle(HttpCall call) {
       return HttpReply.text(200, "console");
     }
 

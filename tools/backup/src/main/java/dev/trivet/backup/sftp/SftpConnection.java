@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * One SSH connection with a few SFTP channels. It is opened on first use, and again if it is lost.
  *
  * <p>OpenSSH serves a channel's requests one after another, so each concurrent request gets its own
- * channel. Once the server has refused one, they share those that it allows. Thread-safe.
+ * channel. Once the server has rejected one, they share those that it allows. Thread-safe.
  */
 final class SftpConnection implements AutoCloseable {
   /** OpenSSH allows ten channels by default. */

@@ -148,7 +148,7 @@ public final class ChurnBench {
     for (int number = 1; number <= count; number++) {
       long dueNanos = beganNanos + each.multipliedBy(number).toNanos();
       Thread.sleep(Duration.ofNanos(Math.max(0, dueNanos - System.nanoTime())));
-      DiskUsage disk = DiskUsage.of(load.folders());
+      DiskUsage disk = DiskUsage.of(load.directories());
       ProcessUsage servers = ProcessUsage.of(load.timing().pids());
       double seconds = (System.nanoTime() - beganNanos) / 1e9;
       Tally.Measured now =

@@ -21,7 +21,7 @@ import java.util.List;
  * @param progressEvery how often each watcher requests its progress; zero: it waits for
  *     notifications
  * @param sampleEvery how often a row is reported
- * @param folders the servers' data directories, on this machine; may be empty
+ * @param directories the servers' data directories, on this machine; may be empty
  * @param timing when to count, and whose memory to read
  */
 public record ChurnLoad(
@@ -36,7 +36,7 @@ public record ChurnLoad(
     Duration compactEvery,
     Duration progressEvery,
     Duration sampleEvery,
-    List<Path> folders,
+    List<Path> directories,
     Timing timing) {
   private static final int LARGEST_VALUE_BYTES = 1 << 20;
   private static final int FEWEST_SAMPLES_OF_GROWTH = 4;
@@ -44,7 +44,7 @@ public record ChurnLoad(
   /** Checks the ranges; throws INVALID_ARGUMENT. */
   public ChurnLoad {
     endpoints = List.copyOf(endpoints);
-    folders = List.copyOf(folders);
+    directories = List.copyOf(directories);
     require(
         !endpoints.isEmpty() && connections >= 1,
         "%d endpoints with %d connections each, at least 1 is needed"
@@ -74,7 +74,7 @@ public record ChurnLoad(
   /** Throws INVALID_ARGUMENT if a run could not determine whether disk or memory use grows. */
   public void requireGrowth() {
     require(
-        !folders.isEmpty() || !timing.pids().isEmpty(), "--max-growth needs --data-dir or --pids");
+        !directories.isEmpty() || !timing.pids().isEmpty(), "--max-growth needs --data-dir or --pids");
     require(
         samples() >= FEWEST_SAMPLES_OF_GROWTH,
         "%s with a sample every %s gives %d samples; measuring growth needs at least %d"

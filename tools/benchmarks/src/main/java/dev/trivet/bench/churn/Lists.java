@@ -42,10 +42,10 @@ final class Lists {
             .setRevision(check.revision())
             .build();
     ChurnResponse.call(
-        connections.next(), KVGrpc.getRangeMethod(), request, this::answered, this::failed);
+        connections.next(), KVGrpc.getRangeMethod(), request, this::completed, this::failed);
   }
 
-  private void answered(RangeResponse page) {
+  private void completed(RangeResponse page) {
     check.page(page);
     if (page.getMore() && page.getKvsCount() > 0) {
       page(check.next());

@@ -99,7 +99,7 @@ final class Writer {
         request,
         response -> {
           work.tally().wrote(System.nanoTime() - sentNanos);
-          answered(kind, pod, response);
+          completed(kind, pod, response);
           work.free().accept(this);
         },
         failure -> {
@@ -110,7 +110,7 @@ final class Writer {
         });
   }
 
-  private void answered(Kind kind, Pod pod, TxnResponse response) {
+  private void completed(Kind kind, Pod pod, TxnResponse response) {
     long revision = response.getHeader().getRevision();
     if (response.getSucceeded()) {
       work.acknowledged().accept(revision);

@@ -128,7 +128,7 @@ public final class FrameClient implements AutoCloseable {
     try {
       return attempt(endpoint, deadline, outputBytes);
     } catch (TrivetException e) {
-      if (!tokens.areRefusedBy(e.code())) {
+      if (!tokens.areRejectedBy(e.code())) {
         throw e;
       }
       return attempt(endpoint, deadline, outputBytes);

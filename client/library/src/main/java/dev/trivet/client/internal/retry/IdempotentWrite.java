@@ -104,7 +104,7 @@ final class IdempotentWrite<Q, A> {
             number == null ? null : number.toByteString(),
             response -> {
               if (number != null && clientContext.promise().isGiven()) {
-                clientContext.numbers().answered(number);
+                clientContext.numbers().completed(number);
               }
               result.complete(response);
             },
@@ -184,7 +184,7 @@ final class IdempotentWrite<Q, A> {
    * Handles a rejected token. That attempt applied nothing, so it is retried once with a new token.
    */
   private void rejected(@Nullable RequestId number, TrivetException error) {
-    if (isRenewed || !clientContext.tokens().areRefusedBy(error.code())) {
+    if (isRenewed || !clientContext.tokens().areRejectedBy(error.code())) {
       fail(error);
       return;
     }

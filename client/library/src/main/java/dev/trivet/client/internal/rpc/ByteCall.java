@@ -83,7 +83,7 @@ public final class ByteCall<Q, A> implements AutoCloseable {
    * @throws TrivetException the call's status, as {@link StatusMapper} maps it
    */
   public @Nullable A receive(boolean mayHaveApplied) {
-    await(() -> end != null || !arrived.isEmpty(), "answer", mayHaveApplied);
+    await(() -> end != null || !arrived.isEmpty(), "respond", mayHaveApplied);
     A next;
     Status status;
     lock.lock();

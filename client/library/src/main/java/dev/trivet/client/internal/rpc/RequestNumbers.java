@@ -57,7 +57,7 @@ public final class RequestNumbers {
   }
 
   /** A node applied a request of this client, so all nodes know it from now on. */
-  public synchronized void answered(RequestId id) {
+  public synchronized void completed(RequestId id) {
     if (client.equals(id.getClient())) {
       isKnown = true;
     }

@@ -233,7 +233,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      if (isRefusal(status, trailers)) {
+      if (isRejection(status, trailers)) {
         tokens.drop(token);
         if (mayBeRejected && isRepeated()) {
           beginWithToken();
@@ -244,7 +244,7 @@ final class TokenCall<Q, A> extends ClientCall<Q, A> {
       super.onClose(status, trailers);
     }
 
-    private boolean isRefusal(Status status, Metadata trailers) {
+    private boolean isRejection(Status status, Metadata trailers) {
       return !status.isOk()
           && tokens.isRejected(
               token.text(), StatusMapper.of(status.asRuntimeException(trailers), false).code());

@@ -119,7 +119,7 @@ public final class Tokens {
   }
 
   /** Whether a call was rejected because of its token, so that a new token may help. */
-  public boolean areRefusedBy(ErrorCode code) {
+  public boolean areRejectedBy(ErrorCode code) {
     return switch (code) {
       case INVALID_AUTH_TOKEN, AUTH_REVISION_OLD -> areWanted();
       // Authentication was enabled after this client learned that it was off.
@@ -129,11 +129,11 @@ public final class Tokens {
   }
 
   /**
-   * As {@link #areRefusedBy}, for a call that carried this token. Without one, a node that has
+   * As {@link #areRejectedBy}, for a call that carried this token. Without one, a node that has
    * since enabled authentication takes the client certificate's name for the user.
    */
   public boolean isRejected(String token, ErrorCode code) {
-    return areRefusedBy(code)
+    return areRejectedBy(code)
         || (code == ErrorCode.PERMISSION_DENIED && token.isEmpty() && areWanted());
   }
 

@@ -75,7 +75,7 @@ public final class Transfers {
       try (InputStream bytes = content.open()) {
         return send(step, bytes);
       } catch (TrivetException error) {
-        if (hasNewToken || !context.tokens().areRefusedBy(error.code())) {
+        if (hasNewToken || !context.tokens().areRejectedBy(error.code())) {
           retries = retries == null ? new RetryPolicy(retryLimit, false) : retries;
           retries.pauseOrThrow(error);
         } else {

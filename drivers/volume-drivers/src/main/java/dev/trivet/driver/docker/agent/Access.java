@@ -17,11 +17,11 @@ import java.util.zip.CRC32C;
  * secrets only to services.
  *
  * @param settings environment variables and their values
- * @param files contents by name, below {@link #FOLDER}
+ * @param files contents by name, below {@link #DIRECTORY}
  */
 record Access(Map<String, String> settings, Map<String, byte[]> files) {
   /** Where a swarm puts secrets, from the root. */
-  static final String FOLDER = "run/secrets";
+  static final String DIRECTORY = "run/secrets";
 
   private static final String PREFIX = "TRIVET_";
 
@@ -38,12 +38,12 @@ record Access(Map<String, String> settings, Map<String, byte[]> files) {
   /**
    * Reads this process's credentials.
    *
-   * @param root the parent of {@link #FOLDER}, which need not exist
+   * @param root the parent of {@link #DIRECTORY}, which need not exist
    */
   static Access given(Map<String, String> environment, Path root) throws IOException {
     Map<String, String> settings = new TreeMap<>(environment);
     settings.keySet().removeIf(name -> !name.startsWith(PREFIX));
-    Path directory = root.resolve(FOLDER);
+    Path directory = root.resolve(DIRECTORY);
     Map<String, byte[]> files = new TreeMap<>();
     if (Files.isDirectory(directory)) {
       try (Stream<Path> found = Files.list(directory)) {

@@ -113,7 +113,7 @@ final class DriverSupervisor {
   /** Secrets are copied before each start, because the agent may have died after the create. */
   private void start(DriverContainer wanted) throws IOException {
     if (!wanted.access().files().isEmpty()) {
-      byte[] tar = Archive.of(Path.of("/"), Access.FOLDER);
+      byte[] tar = Archive.of(Path.of("/"), Access.DIRECTORY);
       docker.upload("PUT", DRIVER + "/archive?path=/", new ByteArrayInputStream(tar), tar.length);
     }
     docker.change(DRIVER + "/start", null);
