@@ -98,16 +98,16 @@ public final class ExtentGarbageCollector implements AutoCloseable {
   private final Progress orphanProgress = new Progress();
   private final Duty garbageDuty =
       Duty.named("garbage-sweeper", Schedule.every(TICK))
-          .logging(DutyEvents.failingAs(getMarker("Sweeper.an-early-sweep-failed")))
+          .logging(DutyEvents.failingAs(getMarker("ExtentGarbageCollector.early-sweep-failed")))
           .showing(garbageProgress)
           .running(this::sweepDueGarbage);
   private final Duty orphanDuty =
       Duty.named("orphan-sweeper", Schedule.every(ROUND))
           .logging(
               new DutyEvents(
-                  getMarker("Sweeper.a-round-of-the-sweeper-failed"),
-                  getMarker("Sweeper.no-read-barrier-so-that-orphans-stay-for-now"),
-                  getMarker("Sweeper.sweeping-again")))
+                  getMarker("ExtentGarbageCollector.failed"),
+                  getMarker("ExtentGarbageCollector.postponed"),
+                  getMarker("ExtentGarbageCollector.recovered")))
           .showing(orphanProgress)
           .running(this::sweepOrphans);
 
@@ -172,7 +172,6 @@ public final class ExtentGarbageCollector implements AutoCloseable {
     orphanDuty.close();
     if (!garbageDuty.awaitEnd(CLOSE_LIMIT) || !orphanDuty.awaitEnd(CLOSE_LIMIT)) {
       LOG.warn(
-          getMarker("Sweeper.a-round-of-the-sweeper-did-not-end-in-time"),
           "a round of the sweeper did not end in time");
     }
   }
@@ -271,7 +270,6 @@ public final class ExtentGarbageCollector implements AutoCloseable {
       orphanProgress.note();
       if (unlink(id)) {
         LOG.info(
-            getMarker("Sweeper.nothing-refers-to-extent-unlinked"),
             "nothing refers to extent {}: unlinked",
             id);
       }
@@ -328,7 +326,6 @@ public final class ExtentGarbageCollector implements AutoCloseable {
     } catch (TrivetException e) {
       // A file of unknown age is retained.
       LOG.warn(
-          getMarker("Sweeper.the-file-of-extent-does-not-tell-its-age"),
           "failed to read the file time of extent {}: {}",
           id,
           e.getMessage());
@@ -346,7 +343,6 @@ public final class ExtentGarbageCollector implements AutoCloseable {
         return 0;
       }
       LOG.warn(
-          getMarker("Sweeper.extent-does-not-tell-its-age"),
           "failed to read the age of extent {}: {}",
           id,
           e.getMessage());
@@ -366,7 +362,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
       }
       return isUnlinked;
     } catch (TrivetException e) {
-      LOG.warn(getMarker("Sweeper.extent-stays"), "extent {} stays: {}", id, e.getMessage());
+      LOG.warn("extent {} stays: {}", id, e.getMessage());
       return false;
     }
   }

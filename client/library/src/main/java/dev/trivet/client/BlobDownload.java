@@ -102,7 +102,6 @@ final class BlobDownload {
             .setBucket(bucket)
             .setKey(key)
             .setVersionId(versionId)
-            .setAcceptsNoSha256(true)
             .setOffset(offset + written)
             .setLength(length == Long.MAX_VALUE ? 0 : length - written)
             .build();

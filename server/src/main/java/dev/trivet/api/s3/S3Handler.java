@@ -75,7 +75,7 @@ final class S3Handler implements Consumer<Exchange> {
     } catch (TrivetException e) {
       fail(exchange, record, id, Failure.of(e));
     } catch (RuntimeException e) {
-      LOG.error(getMarker("S3Handler.request-failed"), "S3 request {} failed unexpectedly", id, e);
+      LOG.error("S3 request {} failed unexpectedly", id, e);
       fail(exchange, record, id, Failure.of(ErrorCode.INTERNAL.exception()));
     } finally {
       record.end(routes, monitoring.requests(), monitoring.audit());
@@ -143,7 +143,6 @@ final class S3Handler implements Consumer<Exchange> {
     // The query is left out: it may hold a presigned URL's signature.
     String path = exchange.uri().split("\\?", 2)[0];
     LOG.debug(
-        getMarker("S3Handler.s3-request"),
         "S3 request {}, {} {}: {}",
         id,
         exchange.method(),

@@ -274,7 +274,6 @@ final class LiveMounts {
         } else if (mount.mayBeAbandoned()
             && System.nanoTime() - mount.usedNanos > grace.toNanos()) {
           LOG.info(
-              getMarker("LiveMounts.abandoned"),
               "no container has volume {} any more; unmounting it",
               mount.volume);
           var _ = beginClosing(mount);
@@ -305,7 +304,6 @@ final class LiveMounts {
       for (LiveMount mount : byVolume.values()) {
         if (mount.hasUsers()) {
           LOG.info(
-              getMarker("LiveMounts.volume-is-in-use-waiting-up-to"),
               "volume {} is in use: waiting up to {}",
               mount.volume,
               limit);
@@ -343,7 +341,6 @@ final class LiveMounts {
       awaitClosed(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), limit);
     } catch (TimeoutException | ExecutionException e) {
       LOG.warn(
-          getMarker("LiveMounts.not-every-volume-was-unmounted-within-ms"),
           "not every volume was unmounted within {} ms",
           limit.toMillis(),
           e);
@@ -386,7 +383,6 @@ final class LiveMounts {
     }
     mount.opening.complete(opened);
     LOG.info(
-        getMarker("LiveMounts.mounted-volume-at"),
         "{} volume {} at {}",
         mount.isResumed ? "resumed" : "mounted",
         mount.volume,
@@ -403,7 +399,6 @@ final class LiveMounts {
   private synchronized void closeIfUnclaimed(LiveMount mount) {
     if (!mount.hasUsers() && mount.closing == null) {
       LOG.info(
-          getMarker("LiveMounts.nobody-claimed-volume-it-is-unmounted"),
           "no container claimed volume {}; unmounting it",
           mount.volume);
       var _ = beginClosing(mount);
@@ -426,7 +421,7 @@ final class LiveMounts {
     try {
       if (opened != null) {
         opened.close();
-        LOG.info(getMarker("LiveMounts.unmounted-volume"), "unmounted volume {}", mount.volume);
+        LOG.info("unmounted volume {}", mount.volume);
       }
       return true;
     } finally {

@@ -151,7 +151,6 @@ final class VolumeDriver {
     DriverOptions wanted = DriverOptions.of(given);
     if (wanted.quotaLacksUnit(given)) {
       LOG.warn(
-          getMarker("VolumeDriver.quota-without-a-unit"),
           "the quota of volume {} is only {} bytes; add a unit for more, as in 10g",
           name,
           wanted.quotaBytes());
