@@ -171,8 +171,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
     garbageDuty.close();
     orphanDuty.close();
     if (!garbageDuty.awaitEnd(CLOSE_LIMIT) || !orphanDuty.awaitEnd(CLOSE_LIMIT)) {
-      LOG.warn(
-          "a round of the sweeper did not end in time");
+      LOG.warn("a round of the sweeper did not end in time");
     }
   }
 
@@ -269,9 +268,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
     for (ExtentId id : notHeldElsewhere(orphans.stream().map(Orphan::id))) {
       orphanProgress.note();
       if (unlink(id)) {
-        LOG.info(
-            "nothing refers to extent {}: unlinked",
-            id);
+        LOG.info("nothing refers to extent {}: unlinked", id);
       }
     }
   }
@@ -325,10 +322,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
       return completed != null && completed.plus(ORPHAN_AGE).isBefore(clock.instant());
     } catch (TrivetException e) {
       // A file of unknown age is retained.
-      LOG.warn(
-          "failed to read the file time of extent {}: {}",
-          id,
-          e.getMessage());
+      LOG.warn("failed to read the file time of extent {}: {}", id, e.getMessage());
       return false;
     }
   }
@@ -342,10 +336,7 @@ public final class ExtentGarbageCollector implements AutoCloseable {
         // None of it is readable, so the file's own age is enough.
         return 0;
       }
-      LOG.warn(
-          "failed to read the age of extent {}: {}",
-          id,
-          e.getMessage());
+      LOG.warn("failed to read the age of extent {}: {}", id, e.getMessage());
       return Long.MAX_VALUE;
     }
   }

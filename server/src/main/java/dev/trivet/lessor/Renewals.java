@@ -106,7 +106,8 @@ final class Renewals {
     var _ = made.whenComplete((seconds, failure) -> complete(group, seconds, failure));
   }
 
-  private void complete(List<Waiting> group, long @Nullable [] seconds, @Nullable Throwable failure) {
+  private void complete(
+      List<Waiting> group, long @Nullable [] seconds, @Nullable Throwable failure) {
     boolean isAgain = failure != null && isPassing(failure) && isYoung(group);
     List<Waiting> following;
     synchronized (this) {

@@ -32,7 +32,8 @@ public record StorageLayer(
     // A store failure is fatal: other nodes have these rows, and a stopped node is better than one
     // that fails some reads.
     Store store =
-        node.own(Store.open(node.directory().resolve(DataParts.STORE), storeOptions, node.onFatal()));
+        node.own(
+            Store.open(node.directory().resolve(DataParts.STORE), storeOptions, node.onFatal()));
     LocalExtents local =
         node.own(LocalExtents.open(node.directory().resolve(DataParts.EXTENTS), disk));
     StateMachine state = new StateMachine(store, local.ofMember(node.self().name()));

@@ -90,7 +90,8 @@ final class Burst {
   /** Where a node's log begins; 0 while its files come and go. */
   private static long firstLogged(LocalNode node) {
     long first = Long.MAX_VALUE;
-    try (DirectoryStream<Path> groups = Files.newDirectoryStream(node.directory().resolve("raft"))) {
+    try (DirectoryStream<Path> groups =
+        Files.newDirectoryStream(node.directory().resolve("raft"))) {
       for (Path group : groups) {
         try (DirectoryStream<Path> segments =
             Files.newDirectoryStream(group.resolve("current"), "log_*")) {

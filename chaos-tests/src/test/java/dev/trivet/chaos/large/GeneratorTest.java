@@ -45,7 +45,8 @@ final class GeneratorTest {
       long lost = 0;
       for (String partition : List.of("extents/ff", "extents/00")) {
         lost +=
-            requireNonNull(generated.getFirst().directory().resolve(partition).toFile().list()).length;
+            requireNonNull(generated.getFirst().directory().resolve(partition).toFile().list())
+                .length;
         for (NodeProcess node : generated.subList(0, 2)) {
           Directories.deleteTree(node.directory().resolve(partition));
           // A file in its place prevents repairs.

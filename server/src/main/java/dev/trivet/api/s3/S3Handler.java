@@ -1,7 +1,5 @@
 package dev.trivet.api.s3;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import com.google.common.base.Utf8;
 import dev.trivet.api.monitor.Monitoring;
 import dev.trivet.api.s3.auth.Authenticated;
@@ -142,12 +140,7 @@ final class S3Handler implements Consumer<Exchange> {
     record.failed(failure.status(), failure.code());
     // The query is left out: it may hold a presigned URL's signature.
     String path = exchange.uri().split("\\?", 2)[0];
-    LOG.debug(
-        "S3 request {}, {} {}: {}",
-        id,
-        exchange.method(),
-        path,
-        failure);
+    LOG.debug("S3 request {}, {} {}: {}", id, exchange.method(), path, failure);
     if (exchange.isResponseStarted()) {
       return;
     }

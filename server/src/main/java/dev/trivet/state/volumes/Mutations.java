@@ -270,6 +270,7 @@ public final class Mutations {
 
   static Outcome reject(TrivetException rejection) {
     String message = rejection.getMessage();
-    return EntryContext.reject(rejection.code(), message == null ? rejection.code().text() : message);
+    return EntryContext.reject(
+        rejection.code(), message == null ? rejection.code().text() : message);
   }
 }

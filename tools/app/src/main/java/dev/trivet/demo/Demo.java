@@ -69,7 +69,9 @@ final class Demo implements AutoCloseable {
     narrator.say(
         "writers stopped: %d writes acknowledged, %d with unknown outcome, %d rejected"
             .formatted(
-                writers.acknowledged().size(), writers.unknown().size(), writers.rejected().size()));
+                writers.acknowledged().size(),
+                writers.unknown().size(),
+                writers.rejected().size()));
     narrator.check(
         "every acknowledged write was applied exactly once",
         KeyProof.faults(writers, client.keys()));

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param next where the server says to continue; null if it does not
  */
 record ListingPage(
-    List<SourceVersion> entries, List<CommonPrefix> prefixes, boolean isTruncated, @Nullable Marker next) {
+    List<SourceVersion> entries,
+    List<CommonPrefix> prefixes,
+    boolean isTruncated,
+    @Nullable Marker next) {
   /** What URL encoding never leaves in a text. */
   private static final Pattern NOT_ENCODED = Pattern.compile("[^!-~]|%(?!\\p{XDigit}{2})");
 
@@ -61,7 +64,8 @@ record ListingPage(
         case "CommonPrefixes" -> {
           for (S3Xml prefix : element.all("Prefix")) {
             prefixes.add(
-                new CommonPrefix(isEncoded ? decoded(prefix.text()) : prefix.text(), prefix.text()));
+                new CommonPrefix(
+                    isEncoded ? decoded(prefix.text()) : prefix.text(), prefix.text()));
           }
         }
         default -> {}

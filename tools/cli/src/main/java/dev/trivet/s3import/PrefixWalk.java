@@ -19,8 +19,8 @@ final class PrefixWalk {
   private long prefixesLeft;
 
   /**
-   * @param maxPrefixes each prefix costs a request, so one whose longer prefixes would exceed this number
-   *     is listed with all that is below it
+   * @param maxPrefixes each prefix costs a request, so one whose longer prefixes would exceed this
+   *     number is listed with all that is below it
    */
   PrefixWalk(SourceBucket bucket, int pageSize, Overlap overlap, long maxPrefixes) {
     this.bucket = bucket;

@@ -2,8 +2,8 @@ package dev.trivet.files.writeback;
 
 import dev.trivet.errors.Errno;
 import dev.trivet.files.cache.InodeSet;
-import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.files.threads.Threads;
 import java.util.ArrayList;
 import java.util.Comparator;

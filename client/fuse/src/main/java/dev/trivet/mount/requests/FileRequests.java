@@ -1,11 +1,11 @@
 package dev.trivet.mount.requests;
 
 import dev.trivet.errors.Errno;
-import dev.trivet.files.queue.Futures;
 import dev.trivet.files.posix.ErrnoException;
 import dev.trivet.files.posix.FileSystem;
 import dev.trivet.files.posix.OpenFlags;
 import dev.trivet.files.posix.Privileges;
+import dev.trivet.files.queue.Futures;
 import dev.trivet.mount.kernel.FuseConnection;
 import dev.trivet.mount.kernel.FuseReplies;
 import dev.trivet.mount.kernel.Opcode;

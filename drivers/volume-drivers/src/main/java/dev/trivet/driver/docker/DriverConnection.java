@@ -82,13 +82,13 @@ final class DriverConnection extends SimpleChannelInboundHandler<FullHttpRequest
     }
   }
 
-  private void send(ChannelHandlerContext connection, @Nullable Json response, boolean staysOpen) {
-    Json json = response == null ? VolumeDriver.error("there is no such call") : response;
+  private void send(ChannelHandlerContext connection, @Nullable Json result, boolean staysOpen) {
+    Json json = result == null ? VolumeDriver.error("there is no such call") : result;
     byte[] body = json.toString().getBytes(StandardCharsets.UTF_8);
     DefaultFullHttpResponse response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
-            response == null ? HttpResponseStatus.NOT_FOUND : HttpResponseStatus.OK,
+            result == null ? HttpResponseStatus.NOT_FOUND : HttpResponseStatus.OK,
             Unpooled.wrappedBuffer(body));
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, CONTENT_TYPE);
     response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);

@@ -2,7 +2,6 @@ package dev.trivet.driver.docker;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toMap;
-import static org.slf4j.MarkerFactory.getMarker;
 
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.metrics.MetricsPage;
@@ -273,9 +272,7 @@ final class LiveMounts {
           mount.usedNanos = System.nanoTime();
         } else if (mount.mayBeAbandoned()
             && System.nanoTime() - mount.usedNanos > grace.toNanos()) {
-          LOG.info(
-              "no container has volume {} any more; unmounting it",
-              mount.volume);
+          LOG.info("no container has volume {} any more; unmounting it", mount.volume);
           var _ = beginClosing(mount);
         }
       }
@@ -303,10 +300,7 @@ final class LiveMounts {
       byVolume.values().forEach(LiveMount::doubtUsers);
       for (LiveMount mount : byVolume.values()) {
         if (mount.hasUsers()) {
-          LOG.info(
-              "volume {} is in use: waiting up to {}",
-              mount.volume,
-              limit);
+          LOG.info("volume {} is in use: waiting up to {}", mount.volume, limit);
         }
       }
       while (end - System.nanoTime() > 0
@@ -340,10 +334,7 @@ final class LiveMounts {
     try {
       awaitClosed(CompletableFuture.allOf(all.toArray(CompletableFuture[]::new)), limit);
     } catch (TimeoutException | ExecutionException e) {
-      LOG.warn(
-          "not every volume was unmounted within {} ms",
-          limit.toMillis(),
-          e);
+      LOG.warn("not every volume was unmounted within {} ms", limit.toMillis(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -398,9 +389,7 @@ final class LiveMounts {
 
   private synchronized void closeIfUnclaimed(LiveMount mount) {
     if (!mount.hasUsers() && mount.closing == null) {
-      LOG.info(
-          "no container claimed volume {}; unmounting it",
-          mount.volume);
+      LOG.info("no container claimed volume {}; unmounting it", mount.volume);
       var _ = beginClosing(mount);
     }
   }

@@ -1,7 +1,5 @@
 package dev.trivet.driver.docker;
 
-import static org.slf4j.MarkerFactory.getMarker;
-
 import dev.trivet.docker.http.Json;
 import dev.trivet.driver.docker.keeper.DriverPaths;
 import dev.trivet.driver.docker.spares.Spares;

@@ -33,7 +33,8 @@ public final class HttpConnections {
   /**
    * @param responseBytes the limit for the unread responses of all connections together
    */
-  public HttpConnections(HttpRoutes routes, CrossOrigin origins, Executor calls, long responseBytes) {
+  public HttpConnections(
+      HttpRoutes routes, CrossOrigin origins, Executor calls, long responseBytes) {
     this(new HttpDispatcher(routes, origins, calls), responseBytes, IDLE_TIMEOUT);
   }
 

@@ -74,7 +74,8 @@ public record ChurnLoad(
   /** Throws INVALID_ARGUMENT if a run could not determine whether disk or memory use grows. */
   public void requireGrowth() {
     require(
-        !directories.isEmpty() || !timing.pids().isEmpty(), "--max-growth needs --data-dir or --pids");
+        !directories.isEmpty() || !timing.pids().isEmpty(),
+        "--max-growth needs --data-dir or --pids");
     require(
         samples() >= FEWEST_SAMPLES_OF_GROWTH,
         "%s with a sample every %s gives %d samples; measuring growth needs at least %d"
