@@ -8,7 +8,6 @@ import dev.trivet.client.internal.session.SessionRetries;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.extents.DiskSpace.Usage;
 import dev.trivet.files.cache.DirectoryName;
 import dev.trivet.files.cache.Inode;
 import dev.trivet.files.cache.Listing;
