@@ -1,6 +1,7 @@
 package dev.trivet.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.trivet.Ports;
 import dev.trivet.api.s3.S3Options;
@@ -20,8 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.services.s3.model.BucketAlreadyExistsException;
 import software.amazon.awssdk.services.s3.model.CORSRule;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
+import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 
 /** {@code bucket import}, mostly with the node's own S3 port as the source. */
 @Tag("system")
@@ -130,6 +133,26 @@ final class BucketImportTest {
     node.run(0, "bucket update large-copy --quota 6MiB");
 
     assertThat(copy(0, "large", "")).contains("1 copied");
+  }
+
+  @Test
+  void s3ShowsANewBucketOnlyOnceItsImportHasReachedTheEnd() throws IOException {
+    try (FlawedSource source = new FlawedSource()) {
+      String command = node.importCommand(source.url(), "half --parallel 1");
+      source.beforeDownload = () -> node.run(0, "bucket update half --quota 1MiB");
+      assertThat(node.run(1, command)).contains("failed bucket half", "3 copied");
+
+      assertThat(node.run(0, "bucket ls")).contains("half (unfinished import)");
+      assertThat(node.s3.listBuckets().buckets()).noneMatch(each -> each.name().equals("half"));
+      assertThatThrownBy(() -> node.s3.getObjectAsBytes(get -> get.bucket("half").key("encrypted")))
+          .isInstanceOf(NoSuchBucketException.class);
+      assertThatThrownBy(() -> node.s3.createBucket(create -> create.bucket("half")))
+          .isInstanceOf(BucketAlreadyExistsException.class);
+
+      source.beforeDownload = () -> node.run(0, "bucket update half --quota 0");
+      assertThat(node.run(1, command)).contains("2 copied", "3 unchanged");
+    }
+    assertThat(node.s3.listObjectsV2(list -> list.bucket("half")).keyCount()).isEqualTo(5);
   }
 
   @Test

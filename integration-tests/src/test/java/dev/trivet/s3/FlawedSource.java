@@ -54,6 +54,8 @@ final class FlawedSource implements AutoCloseable {
   /** The key of each request for a whole object. */
   final List<String> downloads = new CopyOnWriteArrayList<>();
 
+  volatile Runnable beforeDownload = () -> {};
+
   private final HttpServer server;
 
   FlawedSource() throws IOException {
@@ -99,6 +101,7 @@ final class FlawedSource implements AutoCloseable {
       exchange.getResponseBody().flush();
       throw new IOException("this makes the server close the connection");
     } else {
+      beforeDownload.run();
       downloads.add(key);
       send(exchange, 200, CONTENT);
     }

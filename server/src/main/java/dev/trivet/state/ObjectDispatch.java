@@ -73,7 +73,8 @@ final class ObjectDispatch {
         if (ObjectQueries.bucket(context.rows(), command.getCreateBucket().getBucket()) == null) {
           access.requireNewBucket();
         }
-        BucketCommands.create(context, command.getCreateBucket(), access.owner());
+        BucketCommands.create(
+            context, command.getCreateBucket(), access.owner(), /* isUnfinished= */ false);
         yield ObjectResult.getDefaultInstance();
       }
       case DELETE_BUCKET -> {

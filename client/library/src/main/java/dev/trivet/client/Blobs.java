@@ -75,15 +75,23 @@ public final class Blobs {
    * @throws TrivetException BUCKET_EXISTS, INVALID_BUCKET_NAME
    */
   public void createBucket(String bucket) {
-    attempts.writeOnce(
-        BlobsGrpc.getCreateBucketMethod(),
-        CreateBucketRequest.newBuilder().setBucket(bucket).build());
+    createBucket(CreateBucketRequest.newBuilder().setBucket(bucket).build());
+  }
+
+  /** The same with further options. */
+  public void createBucket(CreateBucketRequest request) {
+    attempts.writeOnce(BlobsGrpc.getCreateBucketMethod(), request);
   }
 
   /** Creates the bucket unless it exists. */
   public void ensureBucket(String bucket) {
+    ensureBucket(CreateBucketRequest.newBuilder().setBucket(bucket).build());
+  }
+
+  /** The same with options, which apply only to a new bucket. */
+  public void ensureBucket(CreateBucketRequest request) {
     try {
-      createBucket(bucket);
+      createBucket(request);
     } catch (TrivetException e) {
       if (e.code() != ErrorCode.BUCKET_EXISTS) {
         throw e;

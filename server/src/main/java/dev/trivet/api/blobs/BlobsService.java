@@ -81,7 +81,10 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
         observer,
         gate.proposeForCall(
             Command.newBuilder()
-                .setCreateBucket(CreateBucket.newBuilder().setBucket(request.getBucket()))),
+                .setCreateBucket(
+                    CreateBucket.newBuilder()
+                        .setBucket(request.getBucket())
+                        .setIsUnfinished(request.getIsUnfinished()))),
         committed -> {
           var _ = Calls.accepted(committed);
           return CreateBucketResponse.getDefaultInstance();

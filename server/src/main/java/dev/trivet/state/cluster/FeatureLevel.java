@@ -82,7 +82,9 @@ public final class FeatureLevel {
   }
 
   private static boolean extendsCopies(Command command) {
-    return command.getUpdateVolume().hasRename();
+    return command.getUpdateVolume().hasRename()
+        || command.getCreateBucket().getIsUnfinished()
+        || command.getObject().getUpdateBucket().getFinishes();
   }
 
   private static boolean extendsAccess(Command command) {

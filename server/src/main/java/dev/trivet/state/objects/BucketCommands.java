@@ -29,7 +29,8 @@ public final class BucketCommands {
    *
    * @param owner empty for none
    */
-  public static void create(EntryContext context, NewBucket command, String owner) {
+  public static void create(
+      EntryContext context, NewBucket command, String owner, boolean isUnfinished) {
     String name = command.getBucket();
     requireValidName(name);
     if (RestoreJobs.isReserved(context.rows(), Section.Kind.BUCKET, name)) {
@@ -42,7 +43,8 @@ public final class BucketCommands {
         BucketRecord.newBuilder()
             .setName(name)
             .setCreatedMillis(context.timeMillis())
-            .setOwner(owner);
+            .setOwner(owner)
+            .setIsUnfinished(isUnfinished);
     if (command.getObjectLock()) {
       bucket.setVersioning(Versioning.ENABLED).setObjectLock(ObjectLock.getDefaultInstance());
     }
@@ -108,6 +110,9 @@ public final class BucketCommands {
     }
     if (command.hasSkipsBackups()) {
       bucket.setSkipsBackups(command.getSkipsBackups());
+    }
+    if (command.getFinishes()) {
+      bucket.clearIsUnfinished();
     }
     if (command.hasObjectLock()) {
       ObjectLocks.requireValid(command.getObjectLock());

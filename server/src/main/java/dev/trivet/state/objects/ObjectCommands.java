@@ -70,7 +70,8 @@ public final class ObjectCommands {
    */
   public static Outcome createBucket(EntryContext context, CreateBucket command, String owner) {
     NewBucket bucket = NewBucket.newBuilder().setBucket(command.getBucket()).build();
-    return done(context, () -> BucketCommands.create(context, bucket, owner));
+    return done(
+        context, () -> BucketCommands.create(context, bucket, owner, command.getIsUnfinished()));
   }
 
   public static Outcome setOwner(EntryContext context, SetBucketOwner command) {

@@ -1,6 +1,6 @@
 package dev.trivet.s3import;
 
-import dev.trivet.client.Blobs;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.parallel.Workers;
@@ -46,7 +46,11 @@ public final class BucketImport {
    * report, unless the source or the cluster is unusable.
    */
   public static void run(
-      S3Source source, String bucket, Blobs blobs, ImportOptions options, ImportReport report) {
+      S3Source source,
+      String bucket,
+      TrivetClient client,
+      ImportOptions options,
+      ImportReport report) {
     try {
       if (!bucket.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,254}")) {
         throw new IOException("this is not the name of a bucket");
@@ -58,7 +62,7 @@ public final class BucketImport {
       SourceBucket from =
           new SourceBucket(source, bucket, versioning != Versioning.UNVERSIONED, lock != null);
       TargetBucket target =
-          TargetBucket.open(blobs, report.summary().getBucket(), !options.isDryRun());
+          TargetBucket.open(client, report.summary().getBucket(), !options.isDryRun());
       settings.copyBeforeObjects(target, lock);
       settings.reportUnsupported();
       // The rules of an earlier import must not expire again what the source keeps by now. In a new
@@ -80,6 +84,9 @@ public final class BucketImport {
       }
       if (!copiesRulesFirst) {
         settings.copyLifecycle(target);
+      }
+      if (!options.isDryRun()) {
+        target.finish();
       }
     } catch (IOException e) {
       report.fail("bucket " + bucket, e);

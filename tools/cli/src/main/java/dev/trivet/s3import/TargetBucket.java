@@ -2,7 +2,9 @@ package dev.trivet.s3import;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.client.Blobs;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.api.CreateBucketRequest;
 import dev.trivet.proto.blobs.Manifest;
 import dev.trivet.proto.blobs.UpdateBucket;
 import dev.trivet.proto.blobs.Versioning;
@@ -15,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** The bucket in Trivet that an import writes to. Thread-safe. */
 final class TargetBucket {
   private static final int LOOKUP_PAGE = 16;
+
+  /** From this feature level on, S3 does not show a new bucket until it is {@link #finish}ed. */
+  private static final int UNFINISHED_LEVEL = 11;
 
   private final Blobs blobs;
   private final String name;
@@ -31,9 +36,14 @@ final class TargetBucket {
     this.versioning = initial == null ? Versioning.UNVERSIONED : initial.getVersioning();
   }
 
-  static TargetBucket open(Blobs blobs, String name, boolean creates) {
+  static TargetBucket open(TrivetClient client, String name, boolean creates) {
+    Blobs blobs = client.blobs();
     if (creates) {
-      blobs.ensureBucket(name);
+      blobs.ensureBucket(
+          CreateBucketRequest.newBuilder()
+              .setBucket(name)
+              .setIsUnfinished(client.cluster().status().getFeatureLevel() >= UNFINISHED_LEVEL)
+              .build());
     }
     BucketRecord found =
         blobs.buckets().stream().filter(each -> each.getName().equals(name)).findAny().orElse(null);
@@ -64,6 +74,13 @@ final class TargetBucket {
     if (versioning != wanted) {
       blobs.updateBucket(UpdateBucket.newBuilder().setBucket(name).setVersioning(wanted).build());
       versioning = wanted;
+    }
+  }
+
+  /** Lets S3 show the bucket, if this or an earlier import has created it. */
+  void finish() {
+    if (initial != null && initial.getIsUnfinished()) {
+      blobs.updateBucket(UpdateBucket.newBuilder().setBucket(name).setFinishes(true).build());
     }
   }
 

@@ -82,6 +82,11 @@ public final class S3Authorizer {
       }
       return requester;
     }
+    if (bucket.getIsUnfinished()) {
+      throw access.mayRead(bucket) && !identity.isAnonymous()
+          ? ErrorCode.BUCKET_NOT_FOUND.exception("the bucket's import has not finished")
+          : ErrorCode.BUCKET_NOT_FOUND.exception();
+    }
     requireVersionRights(identity.scope(), action, bucket);
     boolean isPermitted = !identity.isAnonymous() && permits(access, action, bucket);
     if (action.isOnPolicy() && isPermitted && access.mayAdminister(bucket)) {

@@ -48,6 +48,7 @@ public final class Buckets {
               call.queryText("continuation-token"),
               bucket ->
                   bucket.getName().startsWith(prefix)
+                      && !bucket.getIsUnfinished()
                       && identity.scope().coversBucket(bucket.getName())
                       && access.mayRead(bucket),
               limit + 1);
@@ -80,7 +81,8 @@ public final class Buckets {
       requester = call.authorize(view, S3Action.CREATE_BUCKET);
       existing = ObjectQueries.bucket(view, call.bucket());
       if (existing != null
-          && !call.backend().objects().access(view, requester).mayWrite(existing)) {
+          && (existing.getIsUnfinished()
+              || !call.backend().objects().access(view, requester).mayWrite(existing))) {
         throw S3Error.BUCKET_ALREADY_EXISTS.exception();
       }
       if (CannedAcls.isPublicRead(call.headers())) {

@@ -6,7 +6,6 @@ import dev.trivet.cli.options.ClientCall;
 import dev.trivet.cli.options.S3KeyOptions;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
-import dev.trivet.client.Blobs;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
@@ -153,7 +152,7 @@ final class BucketImportCommand extends ClientCall {
       long failed = 0;
       long omitted = 0;
       for (String bucket : all) {
-        ImportSummary done = importBucket(source, bucket, client.blobs(), options);
+        ImportSummary done = importBucket(source, bucket, client, options);
         output.result(done, done.getBucket(), counts(done));
         printNotes(done);
         failed += done.getFailed();
@@ -185,7 +184,7 @@ final class BucketImportCommand extends ClientCall {
   }
 
   private ImportSummary importBucket(
-      S3Source source, String bucket, Blobs blobs, ImportOptions options) {
+      S3Source source, String bucket, TrivetClient client, ImportOptions options) {
     try (ProgressBar progress = new ProgressBar(output)) {
 
       ImportReport report =
@@ -194,7 +193,7 @@ final class BucketImportCommand extends ClientCall {
       try (var _ =
           Workers.every(
               STATUS_INTERVAL, "import-status", () -> progress.note(status(report) + " so far"))) {
-        BucketImport.run(source, bucket, blobs, options, report);
+        BucketImport.run(source, bucket, client, options, report);
       }
       return report.summary();
     }

@@ -17,7 +17,7 @@ final class BucketTable {
     Table table = new Table("BUCKET", "BLOBS", "SIZE", "QUOTA", "CREATED", "OWNER");
     for (BucketRecord bucket : buckets) {
       table.row(
-          bucket.getName(),
+          bucket.getName() + (bucket.getIsUnfinished() ? " (unfinished import)" : ""),
           bucket.getObjectCount(),
           ByteSize.format(
               bucket.getSizeBytes() + bucket.getOldVersionBytes() + bucket.getUploadBytes()),
