@@ -36,15 +36,23 @@ final class CopyLab implements AutoCloseable {
     Stream.of(ForeignProgram.STRACE, ForeignProgram.SETFACL, ForeignProgram.SETPRIV)
         .forEach(ForeignProgram::require);
     this.directory = directory;
+    Path libraries =
+        Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib")).toRealPath();
+
     // Another user may be unable to read the checkout.
-    String libraries =
-        Path.of(System.getProperty("trivet.libraries", "../deploy/target/trivet/lib"))
-            .toRealPath()
-            .toString();
     var _ =
         shell(
-            "chmod 755 . && (cp -rlL '%1$s' lib 2>/dev/null || cp -rfL '%1$s/.' lib) && cp '%2$s' ."
-                .formatted(libraries, Path.of("../deploy/jvm/common.args").toRealPath()));
+            """
+            chmod 755 .
+            copy() { cp -rlLT "$1" "$2" 2>/dev/null || cp -rpfLT "$1" "$2"; }
+            copy '%1$s' lib
+            copy '%2$s' jvm
+            [ ! -e '%3$s' ] || copy '%3$s' commands.jsa
+            """
+                .formatted(
+                    libraries,
+                    Path.of("../deploy/jvm").toRealPath(),
+                    libraries.resolveSibling("commands.jsa")));
     this.node = new TreeNode(directory.resolve("node"));
   }
 
@@ -75,10 +83,10 @@ final class CopyLab implements AutoCloseable {
     all.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     all.addAll(
         List.of(
-            "@common.args",
-            "-Xmx256m",
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
+            "@jvm/common.args",
+            "@jvm/cli.args",
+            "@jvm/archived.args",
+            "-XX:SharedArchiveFile=commands.jsa",
             "-XX:-UsePerfData",
             "-cp",
             "lib/*",

@@ -2,26 +2,37 @@ package dev.trivet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Closer;
 import dev.trivet.local.CommandRun;
 import dev.trivet.testing.Seeds;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Copies a random tree with a random command, target, user and disturbance, and compares the result
@@ -114,48 +125,78 @@ final class DisturbedCopiesIT {
     }
   }
 
-  @TempDir private static Path directory;
-  private static CopyLab lab;
+  /** Most of a seed's time goes into waiting for a disk, or for the lease of a killed command. */
+  private static final int MAX_LABS = 10;
 
-  @BeforeAll
-  static void start() throws IOException {
-    lab = new CopyLab(directory);
-    lab.mountExfat();
+  private static final int SEEDS_PER_LAB = 4;
+
+  @TempDir private Path directory;
+
+  private final BlockingQueue<CopyLab> idleLabs = new ArrayBlockingQueue<>(MAX_LABS);
+  private final Closer labs = Closer.create();
+  private final AtomicInteger interrupted = new AtomicInteger();
+
+  @AfterEach
+  void stop() throws IOException {
+    labs.close();
   }
 
-  @AfterAll
-  static void stop() throws IOException {
-    if (lab != null) {
-      lab.close();
-    }
-  }
-
-  static List<Long> fewSeeds() {
-    return Seeds.take(Integer.getInteger("trivet.trees", 4));
-  }
-
-  static List<Long> manySeeds() {
-    return Seeds.take(1000);
+  @TestFactory
+  Stream<DynamicTest> aCopyEndsLikeThatOfCpOrNamesWhatItLacks() throws IOException {
+    return tests(Seeds.take(Integer.getInteger("trivet.trees", 4)));
   }
 
   @Tag("long")
-  @ParameterizedTest
-  @MethodSource("manySeeds")
-  void thatHoldsForAThousandSeeds(long seed) throws IOException {
-    aCopyEndsLikeThatOfCpOrNamesWhatItLacks(seed);
+  @TestFactory
+  Stream<DynamicTest> thatHoldsForAThousandSeeds() throws IOException {
+    return tests(Seeds.take(1000));
   }
 
-  @ParameterizedTest
-  @MethodSource("fewSeeds")
-  void aCopyEndsLikeThatOfCpOrNamesWhatItLacks(long seed) throws IOException {
+  /** Runs several seeds at a time, each in a lab that it has to itself. */
+  private Stream<DynamicTest> tests(List<Long> seeds) throws IOException {
+    int count = Math.min(MAX_LABS, Math.ceilDiv(seeds.size(), SEEDS_PER_LAB));
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    for (int i = 0; i < count; i++) {
+      CopyLab lab = new CopyLab(Files.createDirectory(directory.resolve("lab" + i)));
+      labs.register(lab::close);
+      lab.mountExfat();
+      idleLabs.add(lab);
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(count);
+    labs.register(threads::shutdownNow);
+    List<DynamicTest> tests = new ArrayList<>();
+    for (long seed : seeds) {
+      Future<?> run = threads.submit(() -> checkInIdleLab(seed));
+      tests.add(DynamicTest.dynamicTest("seed " + seed, () -> run.get(3, TimeUnit.MINUTES)));
+    }
+    // A command may end before it has made the call at which it was to get its signal.
+    tests.add(
+        DynamicTest.dynamicTest(
+            "signals interrupt commands",
+            () -> assertThat(interrupted).hasValueGreaterThanOrEqualTo(seeds.size() / 10)));
+    return tests.stream();
+  }
+
+  private void checkInIdleLab(long seed) {
+    CopyLab lab = idleLabs.remove();
+    try {
+      check(lab, seed);
+    } catch (IOException e) {
+      throw new UncheckedIOException("seed " + seed, e);
+    } finally {
+      idleLabs.add(lab);
+    }
+  }
+
+  private void check(CopyLab lab, long seed) throws IOException {
     Random random = new Random(new SplittableRandom(seed).nextLong());
     Scenario scenario = Scenario.of(seed, random);
-    prepare(scenario, random);
+    prepare(lab, scenario, random);
 
-    CommandRun ran = run(scenario, random);
+    CommandRun ran = run(lab, scenario, random);
 
     if (scenario.target() == Target.EXFAT) {
-      assertEachFileIsThereOrListed(scenario, ran);
+      assertEachFileIsThereOrListed(lab, scenario, ran);
       return;
     }
     // An import that was killed after its last step is complete, and is not repeated.
@@ -176,7 +217,7 @@ final class DisturbedCopiesIT {
     assertThat(lab.shell("find home -name '.trivet*'")).as("%s", scenario).isEmpty();
   }
 
-  private static void prepare(Scenario scenario, Random random) throws IOException {
+  private static void prepare(CopyLab lab, Scenario scenario, Random random) throws IOException {
     lab.removeVolumes();
     RandomTree tree =
         new RandomTree(random, scenario.isRoot(), /* keepsSetId= */ !scenario.isCopy());
@@ -200,11 +241,11 @@ final class DisturbedCopiesIT {
         "setfacl -RPbk expected; cp -a --remove-destination source/top expected; chown 1000 home/out 2>/dev/null || :; chmod -R a+rX source.repo");
   }
 
-  private static CommandRun run(Scenario scenario, Random random) throws IOException {
+  private CommandRun run(CopyLab lab, Scenario scenario, Random random) throws IOException {
     String command = scenario.commandLine();
     String user = scenario.isRoot() ? "" : CopyLab.AS_USER;
     if (scenario.disturbance() == Disturbance.PRUNE) {
-      return runDuringPrune(scenario);
+      return runDuringPrune(lab, scenario);
     }
     if (scenario.disturbance() != Disturbance.NONE) {
       String signal = scenario.disturbance().name();
@@ -212,41 +253,47 @@ final class DisturbedCopiesIT {
           scenario.isLocal()
               ? CopyLab.signalAt(signal, pick(random, LOCAL_CALLS), 1 + random.nextInt(8))
               : CopyLab.signalAt(signal, SENDING_CALLS, 1 + random.nextInt(16));
-      var _ = lab.spawn(stopper + " " + user, command);
+      if (lab.spawn(stopper + " " + user, command).code() > 128) {
+        interrupted.incrementAndGet();
+      }
     }
     return scenario.isRoot() ? lab.attempt(command) : lab.spawn(user, command);
   }
 
   /** The prune begins once the restore has, and removes its backup. */
-  private static CommandRun runDuringPrune(Scenario scenario) {
+  private static CommandRun runDuringPrune(CopyLab lab, Scenario scenario) {
     String id =
-        CommandRun.of("backup", "ls", "-o", "value", "--repo", directory + "/source.repo")
+        CommandRun.of("backup", "ls", "-o", "value", "--repo", lab.directory + "/source.repo")
             .out()
             .strip();
     CompletableFuture<CommandRun> restore =
         CompletableFuture.supplyAsync(
-            () -> lab.attempt(scenario.commandLine() + " --repo-bandwidth 400k"));
+            () -> lab.attempt(scenario.commandLine() + " --repo-bandwidth 400k"),
+            task -> Thread.ofPlatform().start(task));
     Awaitility.await()
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> restore.isDone() || hasBegun(scenario));
+        .until(() -> restore.isDone() || hasBegun(lab, scenario));
     lab.run("backup prune --repo ./source.repo " + id);
     return restore.join();
   }
 
-  private static boolean hasBegun(Scenario scenario) {
+  private static boolean hasBegun(CopyLab lab, Scenario scenario) {
     return scenario.isLocal()
-        ? Files.exists(directory.resolve(scenario.directory() + "/top"))
-            && (scenario.target() != Target.DIFFERENT || isLocked())
+        ? Files.exists(lab.directory.resolve(scenario.directory() + "/top"))
+            && (scenario.target() != Target.DIFFERENT || isLocked(lab))
         : lab.node.client.volumes().list().stream().anyMatch(volume -> volume.getSessionId() != 0);
   }
 
-  private static boolean isLocked() {
+  private static boolean isLocked(CopyLab lab) {
     String[] locks =
-        directory.resolve("source.repo/locks").toFile().list((_, name) -> !name.endsWith(".tmp"));
+        lab.directory
+            .resolve("source.repo/locks")
+            .toFile()
+            .list((_, name) -> !name.endsWith(".tmp"));
     return locks != null && locks.length > 0;
   }
 
-  private static void assertEachFileIsThereOrListed(Scenario scenario, CommandRun ran)
+  private static void assertEachFileIsThereOrListed(CopyLab lab, Scenario scenario, CommandRun ran)
       throws IOException {
     List<String> failed =
         ran.err()
