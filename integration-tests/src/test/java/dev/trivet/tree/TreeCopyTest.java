@@ -140,6 +140,21 @@ final class TreeCopyTest {
   }
 
   @Test
+  void aLargeFileIsReadWithOneRequestForSeveralPieces() throws IOException {
+    byte[] content = new byte[(30 << 20) + 7];
+    new Random(1).nextBytes(content);
+    ModelFile file =
+        ModelFile.plain("file", Modes.REGULAR | 0644, ByteString.copyFrom(content), List.of());
+    ModelFile tree = ModelFile.plain("", Modes.DIRECTORY | 0755, ByteString.EMPTY, List.of(file));
+    node.fill("large", new TreeWalk(tree));
+    AtomicInteger requests = new AtomicInteger();
+
+    assertThat(readThrough("large", counting(requests, /* knowsContent= */ true)))
+        .isEqualTo(describe(new TreeWalk(tree), Set.of()));
+    assertThat(requests).hasValueBetween(9, 20);
+  }
+
+  @Test
   void aBackupOfFilesThatWereNotWrittenByNameIsReadAboutOnce() throws IOException {
     List<ModelFile> directories = new ArrayList<>(ModelFile.uniform(300).children());
     Collections.shuffle(directories, new Random(1));

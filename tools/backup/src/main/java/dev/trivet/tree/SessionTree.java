@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A directory's page brings the content of its small files. A listing also requests its next
  * page, and the first page or piece of the next few files that need a request. A large file
- * requests its next pieces. A page or piece has about 1 MiB, so the limits below bound the memory.
+ * requests its next runs. A page or piece has about 1 MiB, so the limits below bound the memory.
  */
 public final class SessionTree {
   private static final int SMALL_FILE_BYTES = 64 << 10;
@@ -29,8 +29,11 @@ public final class SessionTree {
   /** Of one listing. */
   private static final int AHEAD = 4;
 
+  /** A large file is read in runs of this size, because each request has its own read barrier. */
+  private static final int RUN_BYTES = 4 * TreeFile.PIECE_BYTES;
+
   /** Of one file. */
-  private static final int PIECES_AHEAD = 8;
+  private static final int RUNS_AHEAD = 2;
 
   /** Of all listings together. */
   private static final int ALL_AHEAD = 24;
@@ -136,22 +139,25 @@ public final class SessionTree {
 
     @Override
     public void copyTo(Range range, Sink sink) throws IOException {
-      Deque<Background<ByteString>> pieces = new ArrayDeque<>();
+      Deque<Background<ByteString>> runs = new ArrayDeque<>();
       long requested = range.offset() + PIECE_BYTES;
-      for (long at = range.offset(); at < range.end(); at += PIECE_BYTES) {
-        for (; requested < range.end() && pieces.size() < PIECES_AHEAD; requested += PIECE_BYTES) {
-          pieces.add(request(requested, range.end()));
+      for (long at = range.offset(); at < range.end(); ) {
+        for (; requested < range.end() && runs.size() <= RUNS_AHEAD; requested += RUN_BYTES) {
+          runs.add(request(requested, Math.min(RUN_BYTES, range.end() - requested)));
         }
-        sink.accept(
-            at,
+        ByteString run =
             at == range.offset()
                 ? read(at, (int) Math.min(PIECE_BYTES, range.length()))
-                : pieces.remove().await());
+                : runs.remove().await();
+        for (int from = 0; from < run.size(); from += PIECE_BYTES) {
+          sink.accept(at + from, run.substring(from, Math.min(run.size(), from + PIECE_BYTES)));
+        }
+        at += run.size();
       }
     }
 
-    private Background<ByteString> request(long offset, long end) {
-      return Background.start(() -> fetch(offset, (int) Math.min(PIECE_BYTES, end - offset)));
+    private Background<ByteString> request(long offset, long length) {
+      return Background.start(() -> fetch(offset, (int) length));
     }
 
     private Background<ReadDirectoryResponse> page(ByteString after) {
@@ -172,7 +178,7 @@ public final class SessionTree {
       if (Modes.isDirectory(attributes)) {
         firstPage = page(ByteString.EMPTY);
       } else {
-        firstPiece = request(0, attributes.getSizeBytes());
+        firstPiece = request(0, Math.min(PIECE_BYTES, attributes.getSizeBytes()));
       }
     }
 
