@@ -65,13 +65,21 @@ public final class Repository {
    * @throws TrivetException BACKUP_NOT_FOUND, REPOSITORY_KEY
    */
   public static Repository open(Storage storage, Options options) {
+    return open(storage, options, null);
+  }
+
+  /** A key takes long to derive, so the one that has just created the repository is used again. */
+  private static Repository open(Storage storage, Options options, @Nullable RepositoryKey known) {
     byte[] file = ConfigFile.read(storage, options.progress());
     if (file == null) {
       throw ErrorCode.BACKUP_NOT_FOUND.exception("no backup repository at " + storage.location());
     }
     RepositoryConfig config = configOf(file);
-    return new Repository(
-        storage, new Envelope(RepositoryKey.of(config, options.passphrase())), options, file);
+    RepositoryKey key =
+        known != null && known.config().equals(config)
+            ? known
+            : RepositoryKey.of(config, options.passphrase());
+    return new Repository(storage, new Envelope(key), options, file);
   }
 
   /** Whether the storage has a repository, or the remains of one. */
@@ -92,12 +100,11 @@ public final class Repository {
 
   /** Opens a repository, and creates it first if there is none. */
   public static Repository openOrCreate(Storage storage, Options options) {
+    RepositoryKey key = null;
     if (!ConfigFile.isOfRepository(storage)) {
       String passphrase = options.passphrase();
-      RepositoryConfig config =
-          passphrase == null
-              ? RepositoryConfig.getDefaultInstance()
-              : RepositoryKey.newConfig(passphrase);
+      key = passphrase == null ? null : RepositoryKey.withNewSalt(passphrase);
+      RepositoryConfig config = key == null ? RepositoryConfig.getDefaultInstance() : key.config();
       // Two first backups must not choose different salts.
       try (var _ = RepositoryLock.exclusive(storage, options.lockWait(), options.progress())) {
         if (!ConfigFile.isOfRepository(storage)) {
@@ -108,7 +115,7 @@ public final class Repository {
         }
       }
     }
-    return open(storage, options);
+    return open(storage, options, key);
   }
 
   /** Only the file "config" changes. Earlier backups stay, and new ones share their files. */

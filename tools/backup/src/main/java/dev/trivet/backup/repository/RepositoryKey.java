@@ -21,7 +21,7 @@ final class RepositoryKey {
 
   private final SecretKey encryption;
   private final byte[] naming;
-  private final ByteString check;
+  private final RepositoryConfig config;
 
   private RepositoryKey(String passphrase, ByteString salt, int iterations) {
     try {
@@ -32,22 +32,27 @@ final class RepositoryKey {
 
       this.encryption = new SecretKeySpec(Digests.hmac(master, "encryption"), "AES");
       this.naming = Digests.hmac(master, "naming");
-      this.check = ByteString.copyFrom(Digests.hmac(master, "check"));
+      this.config =
+          RepositoryConfig.newBuilder()
+              .setSalt(salt)
+              .setIterations(iterations)
+              .setKeyCheck(ByteString.copyFrom(Digests.hmac(master, "check")))
+              .build();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has PBKDF2", e);
     }
   }
 
-  /** The configuration of a new encrypted repository. */
-  static RepositoryConfig newConfig(String passphrase) {
-    byte[] random = new byte[32];
-    new SecureRandom().nextBytes(random);
-    ByteString salt = ByteString.copyFrom(random);
-    return RepositoryConfig.newBuilder()
-        .setSalt(salt)
-        .setIterations(ITERATIONS)
-        .setKeyCheck(new RepositoryKey(passphrase, salt, ITERATIONS).check)
-        .build();
+  /** The key of a new repository. */
+  static RepositoryKey withNewSalt(String passphrase) {
+    byte[] salt = new byte[32];
+    new SecureRandom().nextBytes(salt);
+    return new RepositoryKey(passphrase, ByteString.copyFrom(salt), ITERATIONS);
+  }
+
+  /** The configuration of a repository that has this key. */
+  RepositoryConfig config() {
+    return config;
   }
 
   /**
@@ -76,7 +81,7 @@ final class RepositoryKey {
     String unix = passphrase.replace("\r\n", "\n");
     for (String form : new LinkedHashSet<>(List.of(passphrase, unix, unix.replace("\n", "\r\n")))) {
       RepositoryKey key = new RepositoryKey(form, config.getSalt(), config.getIterations());
-      if (key.check.equals(config.getKeyCheck())) {
+      if (key.config.getKeyCheck().equals(config.getKeyCheck())) {
         return key;
       }
     }

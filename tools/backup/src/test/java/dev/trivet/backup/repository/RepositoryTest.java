@@ -54,10 +54,7 @@ final class RepositoryTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void everyFlippedByteTruncationAndOtherNameIsNoticed(boolean isEncrypted) {
-    Envelope envelope =
-        isEncrypted
-            ? new Envelope(RepositoryKey.of(RepositoryKey.newConfig(KEY), KEY))
-            : Envelope.PLAIN;
+    Envelope envelope = isEncrypted ? new Envelope(RepositoryKey.withNewSalt(KEY)) : Envelope.PLAIN;
     byte[] payload = "the payload".getBytes(UTF_8);
     byte[] file = envelope.seal("name", payload);
 
@@ -75,7 +72,7 @@ final class RepositoryTest {
 
   @Test
   void aCorrectedChecksumDoesNotHideAChangeOfAnEncryptedFile() {
-    Envelope envelope = new Envelope(RepositoryKey.of(RepositoryKey.newConfig(KEY), KEY));
+    Envelope envelope = new Envelope(RepositoryKey.withNewSalt(KEY));
     byte[] file = envelope.seal("name", new byte[10_000]);
 
     assertThat(envelope.open("name", withChecksum("name", file))).hasSize(10_000);
