@@ -15,6 +15,7 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -23,6 +24,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -222,5 +224,31 @@ public final class PemFiles {
 
   private static String message(Path file, String why) {
     return "file " + file + ": " + why;
+  }
+
+  /** A certificate as PEM text. */
+  public static String encode(X509Certificate certificate) {
+    try {
+      return "-----BEGIN CERTIFICATE-----\n"
+          + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(certificate.getEncoded())
+          + "\n-----END CERTIFICATE-----\n";
+    } catch (CertificateEncodingException e) {
+      throw new IllegalStateException("a certificate that was parsed has an encoding", e);
+    }
+  }
+
+  /** The DNS names and IP addresses that a certificate is valid for. */
+  public static List<String> names(X509Certificate certificate) {
+    try {
+      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+      return names == null
+          ? List.of()
+          : names.stream()
+              .filter(name -> name.getFirst() instanceof Integer type && (type == 2 || type == 7))
+              .map(name -> String.valueOf(name.get(1)))
+              .toList();
+    } catch (CertificateException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("the certificate's names cannot be read", e);
+    }
   }
 }

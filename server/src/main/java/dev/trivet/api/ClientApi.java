@@ -445,6 +445,11 @@ public final class ClientApi implements AutoCloseable {
     return served;
   }
 
+  /** Whether the current call's user lacks the root role while authentication is on. */
+  public boolean isCallerRestricted() {
+    return guard.caller().isRestricted();
+  }
+
   public WebConsole console() {
     return console;
   }

@@ -115,8 +115,12 @@ public final class ApiLayer {
             below.data().scrub(),
             storage.channels(),
             storage.placement()::absentHolders,
-            storage.placement()::isReplaced);
-    PortServices served = api.console().addTo(api.served().with(scrubs)).to(options.origins());
+            storage.placement()::isReplaced,
+            api::isCallerRestricted);
+    PortServices served =
+        api.console()
+            .addTo(api.served().with(scrubs).with("/ca.pem", _ -> options.tls().authorityPage()))
+            .to(options.origins());
     HandshakeGate gate =
         new HandshakeGate(new CatchUpProbe(below.replication().replica())::isBehind);
     node.own(

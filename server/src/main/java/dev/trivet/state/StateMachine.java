@@ -231,6 +231,10 @@ public final class StateMachine {
       return EntryContext.reject(ErrorCode.UPGRADE_NOT_FINALIZED);
     }
     ErrorCode rejection = Permissions.reject(access, context.rows(), command);
+    if (rejection == ErrorCode.PERMISSION_DENIED
+        && FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_8) {
+      return EntryContext.reject(rejection, Permissions.explain(access, context.rows(), command));
+    }
     if (rejection == null) {
       rejection = SpaceAlarms.rejection(context, command);
     }

@@ -6,11 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.backup.BackupSchedule;
+import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.backup.RunUpdate;
+import dev.trivet.proto.etcd.AuthEnableRequest;
+import dev.trivet.proto.etcd.AuthRoleAddRequest;
+import dev.trivet.proto.etcd.AuthUserGrantRoleRequest;
 import dev.trivet.proto.files.ExtentRange;
 import dev.trivet.proto.files.MakeNode;
 import dev.trivet.proto.files.Operation;
 import dev.trivet.proto.files.Slice;
 import dev.trivet.proto.files.Write;
+import dev.trivet.proto.log.AddUser;
+import dev.trivet.proto.log.ChangePassword;
 import dev.trivet.proto.log.CloseSession;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
@@ -21,6 +30,7 @@ import dev.trivet.proto.log.ExpireDue;
 import dev.trivet.proto.log.MutateVolume;
 import dev.trivet.proto.log.OpenSession;
 import dev.trivet.proto.log.Outcome;
+import dev.trivet.proto.log.Principal;
 import dev.trivet.proto.log.SessionRecord;
 import dev.trivet.proto.log.StackOptions;
 import dev.trivet.proto.log.TakeLeadership;
@@ -29,6 +39,7 @@ import dev.trivet.proto.log.UpdateVolume;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.log.Workload;
 import dev.trivet.proto.volumes.VolumeClaim;
+import dev.trivet.state.backup.BackupRuns;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.ExtentId;
 import dev.trivet.state.volumes.Trash;
@@ -112,6 +123,80 @@ final class FeatureLevelTest {
     assertThat(stackOptions("i", "1k").getVolume().getStackOptionsList())
         .map(StackOptions::getStack)
         .containsExactly("c", "d", "e", "f", "g", "h", "a", "i");
+  }
+
+  @Test
+  void aViewerAndTheChangeOfOnesOwnPasswordNeedLevelEleven() {
+    raise(FeatureLevel.VERSION_0_7);
+    for (String user : List.of("root", "ann")) {
+      apply(Command.newBuilder().setAddUser(AddUser.newBuilder().setName(user)));
+    }
+    grant("root", "root");
+    apply(Command.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
+    assertThat(error(grant("ann", "viewer"))).isEqualTo("ROLE_NOT_FOUND");
+    assertThat(changePassword("ann", Long.MAX_VALUE).getRefusal().getMessage())
+        .isEqualTo(ErrorCode.PERMISSION_DENIED.text());
+
+    raise(FeatureLevel.VERSION_0_8);
+
+    assertThat(error(changePassword("ann", Long.MAX_VALUE))).isEmpty();
+    assertThat(error(changePassword("ann", 1))).isEqualTo("AUTH_REVISION_OLD");
+    assertThat(changePassword("root", Long.MAX_VALUE).getRefusal().getMessage())
+        .isEqualTo("permission denied: user 'ann' needs the role root for this");
+    assertThat(error(grant("ann", "viewer"))).isEmpty();
+    assertThat(machine.access().isViewer("ann")).isTrue();
+    apply(asRoot().setAddRole(AuthRoleAddRequest.newBuilder().setName("viewer")));
+    assertThat(machine.access().isViewer("ann")).as("with an added role of that name").isFalse();
+  }
+
+  private static Command.Builder asRoot() {
+    return Command.newBuilder().setAskedBy(Principal.newBuilder().setUser("root"));
+  }
+
+  private Outcome grant(String user, String role) {
+    return apply(
+        asRoot().setGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role)));
+  }
+
+  private Outcome changePassword(String user, long authRevision) {
+    return apply(
+        Command.newBuilder()
+            .setAskedBy(Principal.newBuilder().setUser("ann").setAuthRevision(authRevision))
+            .setChangePassword(ChangePassword.newBuilder().setName(user)));
+  }
+
+  @Test
+  void aRemovedBackupScheduleIsNotRevivedByItsLastRun() {
+    RunUpdate.Builder nas = RunUpdate.newBuilder().setScheduleName("nas");
+    RunUpdate announcement =
+        nas.clone().setSchedule(BackupSchedule.newBuilder().setIntervalMillis(1000)).build();
+    raise(FeatureLevel.VERSION_0_7);
+    assertThat(error(apply(Command.newBuilder().setBackupRun(announcement))))
+        .isEqualTo("UPGRADE_NOT_FINALIZED");
+    raise(FeatureLevel.VERSION_0_8);
+    apply(Command.newBuilder().setBackupRun(announcement));
+    apply(Command.newBuilder().setBackupRun(nas.clone().setRun(1).setStep(RunUpdate.Step.RENEW)));
+    assertThat(read(BackupRuns::status).getFurtherCount()).isOne();
+
+    apply(
+        Command.newBuilder()
+            .setBackupRun(nas.clone().setSchedule(BackupSchedule.getDefaultInstance())));
+    apply(Command.newBuilder().setBackupRun(nas.setRun(1).setStep(RunUpdate.Step.END)));
+
+    assertThat(read(BackupRuns::status)).isEqualTo(BackupStatus.getDefaultInstance());
+  }
+
+  @Test
+  void anUpdateWithAnIdSparesAnotherVolumeOfTheName() {
+    raise(FeatureLevel.VERSION_0_8);
+    UpdateVolume.Builder resize = UpdateVolume.newBuilder().setName("v").setQuotaBytes(1 << 20);
+    long former = create("v").getVolume().getId();
+    remove("v");
+    long present = create("v").getVolume().getId();
+
+    assertThat(error(apply(Command.newBuilder().setUpdateVolume(resize.setId(former)))))
+        .isEqualTo("VOLUME_NOT_FOUND");
+    assertThat(error(apply(Command.newBuilder().setUpdateVolume(resize.setId(present))))).isEmpty();
   }
 
   private Outcome stackOptions(String stack, String quota) {

@@ -66,6 +66,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -134,12 +135,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    * up to a second.
    */
   public ClusterStatusResponse currentStatus() {
-    return statusFor(this::caller);
+    return statusFor(this::caller, _ -> true);
   }
 
-  /** The same with all names, for the webhooks, which only root can set. */
+  /**
+   * The same with all names, for the webhooks, which only root can set. A message that arrives
+   * cannot say that alerts reach nobody.
+   */
   public ClusterStatusResponse statusForRoot() {
-    return statusFor(_ -> Viewer.ROOT);
+    return statusFor(_ -> Viewer.ROOT, each -> each.getKind() != Finding.Kind.ALERTS_UNDELIVERED);
   }
 
   /** Lets the verdict count the access keys that this node cannot use. */
@@ -147,7 +151,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     unusableAccessKeys = countUnusable;
   }
 
-  private ClusterStatusResponse statusFor(Function<Rows, Viewer> viewers) {
+  private ClusterStatusResponse statusFor(
+      Function<Rows, Viewer> viewers, Predicate<Finding> isShown) {
     space.refresh();
     List<Member> configured = membership.members();
     Map<Long, ObserveNodeResponse> responses = reports.of(configured);
@@ -205,7 +210,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setSpace(disks)
         .addAllMembers(members);
     Verdict.Builder verdict =
-        ClusterVerdict.of(status.build(), alarms, blocked, others).toBuilder();
+        ClusterVerdict.of(status.build(), alarms, blocked, others.stream().filter(isShown).toList())
+            .toBuilder();
     leftOut.filter(_ -> verdict.getHasQuorum()).ifPresent(verdict::addDetails);
     return status.setVerdict(verdict).build();
   }
@@ -213,7 +219,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private Viewer caller(Rows rows) {
     try {
       Caller caller = authInterceptor.caller();
-      return caller.restrictedUser(rows) == null
+      return caller.seesAllStatus(rows)
           ? Viewer.ROOT
           : new Viewer(/* isRoot= */ false, caller.storage(rows));
     } catch (TrivetException _) {

@@ -153,6 +153,7 @@ public final class AuthInterceptor implements ServerInterceptor {
         RequiredAccess.of(call.getMethodDescriptor().getFullMethodName());
     if (!isOn()
         && (requiredAccess == RequiredAccess.ROOT
+            || requiredAccess == RequiredAccess.VIEWER
             || requiredAccess == RequiredAccess.USER_OR_MORE)) {
       refreshRules();
     }
@@ -246,6 +247,7 @@ public final class AuthInterceptor implements ServerInterceptor {
     switch (requiredAccess) {
       case USER, USER_OR_MORE -> caller.requireUser();
       case ROOT -> caller.requireRoot();
+      case VIEWER -> caller.requireViewer();
       case NOTHING, PER_REQUEST -> {}
     }
     return Context.current().withValue(CALLER, caller);

@@ -13,6 +13,7 @@ import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.ReadView;
 import dev.trivet.store.Rows;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,34 +54,65 @@ public final class Caller {
   }
 
   private void require(Rows rows, Check check) {
+    require(rows, () -> Permissions.NEEDS_ROOT, check);
+  }
+
+  /**
+   * @param missing completes "user 'NAME' ..." in the message of a denial
+   */
+  private void require(Rows rows, Supplier<String> missing, Check check) {
     AccessRules rules = authInterceptor.rules();
     if (!rules.isEnabled()) {
       return;
     }
-    ErrorCode rejection =
-        check.reject(rules, authInterceptor.requirePrincipal(callerCredential, rows, rules));
+    Principal principal = authInterceptor.requirePrincipal(callerCredential, rows, rules);
+    ErrorCode rejection = check.reject(rules, principal);
+    if (rejection == ErrorCode.PERMISSION_DENIED) {
+      throw rejection.exception(Permissions.denial(rules, principal, missing.get()));
+    }
     if (rejection != null) {
       throw rejection.exception();
     }
   }
 
-  private void require(Check check) {
+  private void require(String missing, Check check) {
     if (authInterceptor.isOn()) {
       settle();
       try (ReadView view = authInterceptor.view()) {
-        require(view, check);
+        require(view, () -> missing, check);
       }
     }
   }
 
   /** Requires any user. May block. */
   public void requireUser() {
-    require(AccessRules::rejectUser);
+    require("does not exist", AccessRules::rejectUser);
   }
 
   /** Requires the root role. May block. */
   public void requireRoot() {
-    require(AccessRules::rejectRoot);
+    require(Permissions.NEEDS_ROOT, AccessRules::rejectRoot);
+  }
+
+  /** Requires the root role or the built-in role viewer. May block. */
+  public void requireViewer() {
+    require(
+        "needs the role viewer or root for this",
+        (rules, principal) ->
+            rules.isViewer(principal.getUser()) ? null : rules.rejectRoot(principal));
+  }
+
+  /** Whether {@link #requireViewer} would pass. */
+  public boolean seesAllStatus(Rows rows) {
+    String user = restrictedUser(rows);
+    return user == null || authInterceptor.rules().isViewer(user);
+  }
+
+  /** Whether the caller lacks the root role while authentication is on. */
+  public boolean isRestricted() {
+    try (ReadView view = authInterceptor.view()) {
+      return restrictedUser(view) != null;
+    }
   }
 
   /**
@@ -115,17 +147,26 @@ public final class Caller {
 
   /** Requires read access to a request's key range. */
   public void requireRead(Rows rows, ByteString key, ByteString end) {
-    require(rows, (rules, principal) -> rules.rejectRead(principal, key, end));
+    require(
+        rows,
+        () -> Permissions.mayNot("read", key, end),
+        (rules, principal) -> rules.rejectRead(principal, key, end));
   }
 
   /** Requires read access to everything in a read-only transaction. */
   public void requireReads(Rows rows, TxnRequest request) {
-    require(rows, (rules, principal) -> Permissions.rejectReads(rules, rows, principal, request));
+    require(
+        rows,
+        () -> "has no role that may read all keys of the transaction",
+        (rules, principal) -> Permissions.rejectReads(rules, rows, principal, request));
   }
 
   /** Requires read access to the keys attached to a lease. */
   public void requireKeysOf(Rows rows, long lease) {
-    require(rows, (rules, principal) -> Permissions.rejectKeysOf(rules, rows, principal, lease));
+    require(
+        rows,
+        () -> "has no role that may read all keys of the lease",
+        (rules, principal) -> Permissions.rejectKeysOf(rules, rows, principal, lease));
   }
 
   /**
@@ -133,7 +174,10 @@ public final class Caller {
    * it.
    */
   public void requireRenewal(Rows rows, long lease) {
-    require(rows, (rules, principal) -> Permissions.rejectRenewal(rules, rows, principal, lease));
+    require(
+        rows,
+        () -> "has no role that may write all keys of the lease",
+        (rules, principal) -> Permissions.rejectRenewal(rules, rows, principal, lease));
   }
 
   /**
@@ -143,6 +187,7 @@ public final class Caller {
   public void requireKeysOfAllLeases(Rows rows) {
     require(
         rows,
+        () -> "has no role that may read the keys of all leases",
         (rules, principal) -> {
           if (rules.rejectRoot(principal) == null) {
             return null;

@@ -10,6 +10,9 @@ enum RequiredAccess {
   USER,
   /** The role root. */
   ROOT,
+
+  /** The role root, or the built-in role viewer. The response has no content and no secret. */
+  VIEWER,
   /** Authorized by the service according to the request, or by the state machine in apply. */
   PER_REQUEST,
   /** Any user; the service requires more for some requests. */
@@ -36,6 +39,7 @@ enum RequiredAccess {
           Map.entry("etcdserverpb.Maintenance/Alarm", USER_OR_MORE),
           Map.entry("etcdserverpb.Auth/Authenticate", NOTHING),
           Map.entry("etcdserverpb.Auth/AuthStatus", NOTHING),
+          Map.entry("etcdserverpb.Auth/UserChangePassword", USER_OR_MORE),
           Map.entry("etcdserverpb.Auth/UserGet", PER_REQUEST),
           Map.entry("etcdserverpb.Auth/RoleGet", PER_REQUEST),
           // These only call KV and Lease, as the caller.
@@ -55,6 +59,12 @@ enum RequiredAccess {
           Map.entry("trivet.webhooks.v1.Webhooks/GetEventRules", USER),
           Map.entry("trivet.webhooks.v1.Webhooks/SetEventRules", USER),
           Map.entry("trivet.v1.Admin/Status", USER),
+          Map.entry("trivet.backup.v1.Backups/ListHistory", VIEWER),
+          Map.entry("trivet.erasure.v1.Erasure/GetErasure", VIEWER),
+          Map.entry("trivet.scrub.v1.Scrub/GetScrub", VIEWER),
+          Map.entry("trivet.services.v1.Services/Check", VIEWER),
+          Map.entry("trivet.standby.v1.Standby/GetStatus", VIEWER),
+          Map.entry("trivet.webhooks.v1.Webhooks/List", VIEWER),
           Map.entry("trivet.services.v1.Services/Report", USER),
           Map.entry("trivet.services.v1.Services/ExchangeSilences", USER),
           Map.entry("trivet.services.v1.Services/ListFootprints", USER),

@@ -123,7 +123,8 @@ public final class BlobsService extends BlobsGrpc.BlobsImplBase {
             StorageAccess access = caller.storage(view);
             List<BucketRecord> found =
                 request.getBucket().isEmpty()
-                    ? objects.reader(view, caller).buckets(request.getStartAfter(), MAX_BUCKETS + 1)
+                    ? ObjectQueries.buckets(
+                        view, request.getStartAfter(), access::maySee, MAX_BUCKETS + 1)
                     : List.of(objects.describe(view, caller, request.getBucket()));
             return ListBucketsResponse.newBuilder()
                 .addAllBuckets(

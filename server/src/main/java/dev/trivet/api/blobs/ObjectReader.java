@@ -19,7 +19,6 @@ import dev.trivet.state.objects.Parts;
 import dev.trivet.state.objects.Uploads;
 import dev.trivet.state.objects.Versions;
 import dev.trivet.store.Rows;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,11 +34,6 @@ public final class ObjectReader {
     this.rows = rows;
     this.access = access;
     this.extents = extents;
-  }
-
-  /** The buckets that the caller may read and whose names come after {@code startAfter}. */
-  public List<BucketRecord> buckets(String startAfter, int limit) {
-    return ObjectQueries.buckets(rows, startAfter, access::mayRead, limit);
   }
 
   public BucketRecord bucket(String name) {

@@ -124,11 +124,13 @@ public final class ObjectStore {
     }
   }
 
-  /** A bucket that the caller may read. Its owner and root also learn who has access. */
+  /** A bucket that the caller may see. Its owner and root also learn who has access. */
   public BucketRecord describe(Rows rows, Caller caller, String name) {
     BucketAccess access = access(rows, new Requester(caller.storage(rows).caller(), List.of()));
     BucketRecord bucket = ObjectQueries.requireBucket(rows, name);
-    access.requireRead(bucket);
+    if (!caller.storage(rows).maySee(bucket)) {
+      access.requireRead(bucket);
+    }
     return access.mayAdminister(bucket)
         ? bucket.toBuilder().addAllUsers(BucketUsers.of(this, rows, bucket)).build()
         : bucket;

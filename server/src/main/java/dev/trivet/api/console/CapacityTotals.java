@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Adds up the volumes, buckets, snapshots and trash that a caller may read, from one row for each.
+ * Adds up the volumes, buckets, snapshots and trash that a caller may see, from one row for each.
  */
 final class CapacityTotals {
   private static final int BUCKETS_PER_PAGE = 1000;
@@ -25,8 +25,8 @@ final class CapacityTotals {
     try (ReadView view = store.view()) {
       StorageAccess access = caller.storage(view);
       List<VolumeRecord> volumes =
-          VolumeQueries.volumes(view).stream().filter(access::mayRead).toList();
-      List<VolumeRecord> trash = Trash.volumes(view).stream().filter(access::mayRead).toList();
+          VolumeQueries.volumes(view).stream().filter(access::maySee).toList();
+      List<VolumeRecord> trash = Trash.volumes(view).stream().filter(access::maySee).toList();
       Capacity.Builder totals =
           Capacity.newBuilder()
               .setVolumeCount(volumes.size())
@@ -36,14 +36,13 @@ final class CapacityTotals {
               .setTrashCount(trash.size())
               .setTrashBytes(
                   sum(trash, volume -> volume.getUsedBytes() + volume.getSnapshotBytes()));
-      List<BucketRecord> page = ObjectQueries.buckets(view, "", access::mayRead, BUCKETS_PER_PAGE);
+      List<BucketRecord> page = ObjectQueries.buckets(view, "", access::maySee, BUCKETS_PER_PAGE);
       while (!page.isEmpty()) {
         totals
             .setBucketCount(totals.getBucketCount() + page.size())
             .setBucketBytes(totals.getBucketBytes() + sum(page, CapacityTotals::usedBytes));
         page =
-            ObjectQueries.buckets(
-                view, page.getLast().getName(), access::mayRead, BUCKETS_PER_PAGE);
+            ObjectQueries.buckets(view, page.getLast().getName(), access::maySee, BUCKETS_PER_PAGE);
       }
       return totals.build();
     }

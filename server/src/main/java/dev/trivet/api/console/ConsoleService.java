@@ -117,6 +117,7 @@ public final class ConsoleService extends ConsoleGrpc.ConsoleImplBase {
         overview
             .setUser(caller.userName(view))
             .setIsAdmin(caller.restrictedUser(view) == null)
+            .setSeesAllStatus(caller.seesAllStatus(view))
             .setMayCreateVolumes(access.mayCreateVolumes())
             .setMayCreateBuckets(access.mayCreateBuckets());
       }

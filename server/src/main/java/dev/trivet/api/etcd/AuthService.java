@@ -3,6 +3,7 @@ package dev.trivet.api.etcd;
 import dev.trivet.api.auth.Authentication;
 import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
+import dev.trivet.api.edge.Statuses;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.etcd.AuthDisableRequest;
 import dev.trivet.proto.etcd.AuthDisableResponse;
@@ -148,6 +149,16 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> observer) {
+    // Before the hash, which is slow. Only root may set a hash, whose cost every login then has.
+    try (ReadView view = store.view()) {
+      authentication
+          .guard()
+          .caller()
+          .requireRootOrUser(view, request.getPassword().isEmpty() ? "" : request.getName());
+    } catch (TrivetException rejection) {
+      observer.onError(Statuses.of(rejection));
+      return;
+    }
     change(
         observer,
         newPassword(request)

@@ -4,6 +4,7 @@ import static dev.trivet.api.health.Findings.age;
 import static dev.trivet.api.health.Findings.warning;
 
 import dev.trivet.common.BackupTimes;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupSchedule;
@@ -18,6 +19,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The verdict's findings about backups that have failed, are overdue or lack the stacks. It never
@@ -32,6 +35,42 @@ final class BackupFindings {
   private BackupFindings() {}
 
   static List<Finding> of(BackupStatus backups, long nowMillis) {
+    return ofEach(backups, schedule -> ofSchedule(schedule, nowMillis));
+  }
+
+  /** The findings that follow from the record of each schedule's last successful backup. */
+  static List<Finding> ofRecords(Rows rows) {
+    return ofEach(
+        BackupRuns.status(rows),
+        schedule -> {
+          BackupRecord last = BackupHistory.find(rows, schedule.getLastSuccess().getBackupId());
+          return last == null
+              ? List.of()
+              : Stream.concat(ofStacks(last).stream(), ofEncryption(rows, last).stream()).toList();
+        });
+  }
+
+  private static List<Finding> ofEach(
+      BackupStatus backups, Function<BackupStatus, List<Finding>> check) {
+    return ScheduleNames.allIn(backups).stream()
+        .flatMap(schedule ->
+            check.apply(schedule).stream()
+                .map(
+                    finding -> backups.getFurtherCount() == 0 ? finding : named(finding, schedule)))
+        .toList();
+  }
+
+  private static Finding named(Finding finding, BackupStatus schedule) {
+    String subject = "schedule " + ScheduleNames.of(schedule);
+    String location = schedule.getSchedule().getLocation();
+    return finding.toBuilder()
+        .setText(
+            finding.getText() + " (" + subject + (location.isEmpty() ? "" : ", " + location) + ")")
+        .setSubject(subject)
+        .build();
+  }
+
+  private static List<Finding> ofSchedule(BackupStatus backups, long nowMillis) {
     List<Finding> findings = new ArrayList<>();
     BackupResult last = backups.getLast();
     if (!last.getError().isEmpty()) {
@@ -117,10 +156,8 @@ final class BackupFindings {
         "check the servers' clocks, and make a new backup");
   }
 
-  static Optional<Finding> ofStacks(Rows rows) {
-    BackupRecord last =
-        BackupHistory.find(rows, BackupRuns.status(rows).getLastSuccess().getBackupId());
-    return last == null || !last.getLacksStacks()
+  private static Optional<Finding> ofStacks(BackupRecord last) {
+    return !last.getLacksStacks()
         ? Optional.empty()
         : Optional.of(
             warning(
@@ -132,11 +169,8 @@ final class BackupFindings {
   }
 
   /** Below level 10 the cluster cannot record that the user wants no encryption. */
-  static Optional<Finding> ofEncryption(Rows rows) {
-    BackupRecord last =
-        BackupHistory.find(rows, BackupRuns.status(rows).getLastSuccess().getBackupId());
-    return last == null
-            || last.getIsEncrypted()
+  private static Optional<Finding> ofEncryption(Rows rows, BackupRecord last) {
+    return last.getIsEncrypted()
             || last.getIsPlainByChoice()
             || FeatureLevel.in(rows) < FeatureLevel.VERSION_0_7
         ? Optional.empty()

@@ -48,8 +48,7 @@ public final class StateFindings {
     findings.addAll(MappedConflicts.findings(volumes, viewer::nameOf));
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {
-      BackupFindings.ofStacks(rows).ifPresent(findings::add);
-      BackupFindings.ofEncryption(rows).ifPresent(findings::add);
+      findings.addAll(BackupFindings.ofRecords(rows));
       BackupSites.finding(rows).ifPresent(findings::add);
     }
     return findings;

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The reader of a verdict. All readers get the same kinds of findings, but only the names that they
  * may see.
  *
+ * @param isRoot also for a user with the role viewer
  * @param access null if the reader is root or has no user
  */
 public record Viewer(boolean isRoot, @Nullable StorageAccess access) {

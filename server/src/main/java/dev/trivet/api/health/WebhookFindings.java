@@ -2,14 +2,20 @@ package dev.trivet.api.health;
 
 import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.webhooks.WebhookRecord;
+import dev.trivet.proto.webhooks.WebhookType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /** The verdict's findings about webhooks that fail or have dropped events. */
 public final class WebhookFindings {
   /** A receiver may restart without a finding. */
   private static final Duration GRACE = Duration.ofMinutes(5);
+
+  private static final Set<WebhookType> ALERTS =
+      Set.of(WebhookType.JSON, WebhookType.NTFY, WebhookType.SLACK);
 
   private WebhookFindings() {}
 
@@ -46,6 +52,27 @@ public final class WebhookFindings {
                 "repair its receiver or its URL, and run 'trivet webhook test " + name + "'"));
       }
     }
+    ofAlerts(webhooks).ifPresent(findings::add);
     return findings;
+  }
+
+  /** There is no grace for this, because no message will tell of the next problem. */
+  private static Optional<Finding> ofAlerts(List<WebhookRecord> webhooks) {
+    List<WebhookRecord> alerting =
+        webhooks.stream()
+            .filter(webhook -> ALERTS.contains(webhook.getConfig().getSettings().getType()))
+            .toList();
+    if (alerting.isEmpty() || alerting.stream().anyMatch(webhook -> webhook.getError().isEmpty())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Findings.warning(
+            Finding.Kind.ALERTS_UNDELIVERED,
+            "Alerts reach nobody: the last message to "
+                + Findings.join(alerting.stream().map(WebhookRecord::getName).toList())
+                + " failed",
+            "repair the receiver or its URL, and run 'trivet webhook test "
+                + alerting.getFirst().getName()
+                + "'"));
   }
 }

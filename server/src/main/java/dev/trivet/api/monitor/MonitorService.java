@@ -82,7 +82,7 @@ final class MonitorService extends MonitorGrpc.MonitorImplBase {
     fromPeers(stub -> stub.getHistory(request)).forEach(each -> nodes.addAll(each.getNodesList()));
     nodes.sort(Comparator.comparing(NodeHistory::getNode));
     try (ReadView view = store.view()) {
-      if (auth.caller().restrictedUser(view) != null) {
+      if (!auth.caller().seesAllStatus(view)) {
         StorageAccess access = auth.caller().storage(view);
         Predicate<Activity> volumes = cached(name -> mayReadVolume(access, view, name));
         Predicate<Activity> buckets = cached(name -> mayReadBucket(access, view, name));
@@ -140,7 +140,7 @@ final class MonitorService extends MonitorGrpc.MonitorImplBase {
     Calls.answer(
         observer,
         () -> {
-          auth.caller().requireRoot();
+          auth.caller().requireViewer();
           GetDiagnosticsResponse.Builder all = own.diagnostics().toBuilder();
           fromPeers(stub -> stub.withDeadlineAfter(SCRAPE_DEADLINE).getDiagnostics(request))
               .forEach(all::mergeFrom);

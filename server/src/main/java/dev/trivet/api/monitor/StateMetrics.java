@@ -3,6 +3,7 @@ package dev.trivet.api.monitor;
 import dev.trivet.api.admin.NodeReportService;
 import dev.trivet.api.etcd.MaintenanceService;
 import dev.trivet.common.BackupTimes;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.metrics.MetricSource;
 import dev.trivet.metrics.MetricsPage;
 import dev.trivet.peer.Member;
@@ -132,7 +133,8 @@ record StateMetrics(Monitoring.Sources node) implements MetricSource {
     page.gauge(
         "trivet_backup_failed",
         "1 if the last backup failed.",
-        !backups.getLast().getError().isEmpty());
+        ScheduleNames.allIn(backups).stream()
+            .anyMatch(each -> !each.getLast().getError().isEmpty()));
     if (backups.hasLastSuccess()) {
       page.gauge(
           "trivet_backup_success_time_seconds",

@@ -7,6 +7,7 @@ import dev.trivet.peer.frames.FrameService;
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,13 @@ public record PortServices(
     List<BindableService> all = new ArrayList<>(services);
     all.add(service);
     return new PortServices(all, interceptors, handlers, conversations, origins, frameService);
+  }
+
+  /** A copy with one more HTTP handler. */
+  public PortServices with(String path, HttpHandler handler) {
+    Map<String, HttpHandler> all = new HashMap<>(handlers);
+    all.put(path, handler);
+    return new PortServices(services, interceptors, all, conversations, origins, frameService);
   }
 
   /** A copy that allows web pages of these origins. */

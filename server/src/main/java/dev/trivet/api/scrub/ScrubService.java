@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -33,17 +34,21 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
   private final PeerNetwork peers;
   private final Supplier<List<String>> absentHolders;
   private final Predicate<String> isReplaced;
+  private final BooleanSupplier hidesNames;
 
   /**
    * @param absentHolders the names that have partitions but are not members, so that nobody checks
    *     their share
    * @param isReplaced whether others have taken over a member's data, so that it need not respond
+   * @param hidesNames whether the current caller must not learn the names of files and blobs
    */
   public ScrubService(
       LocalScrub local,
       PeerNetwork peers,
       Supplier<List<String>> absentHolders,
-      Predicate<String> isReplaced) {
+      Predicate<String> isReplaced,
+      BooleanSupplier hidesNames) {
+    this.hidesNames = hidesNames;
     this.isReplaced = isReplaced;
     this.absentHolders = absentHolders;
     this.local = local;
@@ -57,7 +62,19 @@ public final class ScrubService extends ScrubGrpc.ScrubImplBase {
 
   @Override
   public void getScrub(GetScrubRequest request, StreamObserver<ScrubStatus> observer) {
-    Calls.answer(observer, () -> collect(local.report(), node -> node.getScrub(request)));
+    Calls.answer(
+        observer,
+        () -> {
+          ScrubStatus status = collect(local.report(), node -> node.getScrub(request));
+          return hidesNames.getAsBoolean() ? withoutNames(status) : status;
+        });
+  }
+
+  static ScrubStatus withoutNames(ScrubStatus status) {
+    ScrubStatus.Builder hidden = status.toBuilder();
+    hidden.getAffectedBuilderList().forEach(data -> data.setName("(only root sees its name)"));
+    hidden.getMembersBuilderList().forEach(ScrubReport.Builder::clearProblems);
+    return hidden.build();
   }
 
   private ScrubStatus collect(

@@ -36,7 +36,7 @@ final class ReadableFiles {
     SessionRecord session = VolumeQueries.session(rows, request.getSessionId());
     if (session == null || session.getSnapshotGeneration() == 0) {
       VolumeRecord volume = VolumeView.requireVolume(rows, request.getName());
-      caller.storage(rows).requireRead(volume);
+      caller.storage(rows).requireSee(volume);
       return volume;
     }
     caller.storage(rows).requireRead(session);

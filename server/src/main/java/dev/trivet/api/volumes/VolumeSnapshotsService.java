@@ -80,7 +80,7 @@ public final class VolumeSnapshotsService extends VolumeSnapshotsGrpc.VolumeSnap
     List<VolumeSnapshot> all;
     try (ReadView view = store.view()) {
       volume = VolumeView.requireVolume(view, request.getVolume());
-      caller.storage(view).requireRead(volume);
+      caller.storage(view).requireSee(volume);
       all = SnapshotTable.all(view, volume.getId());
     }
     Optional<Sizes> measured = request.getWithSizes() ? sizesOf(volume, all) : Optional.empty();

@@ -261,7 +261,7 @@ public final class VolumesService extends VolumesGrpc.VolumesImplBase
               ListVolumesResponse.newBuilder().setIsTrash(request.getTrash());
           for (VolumeRecord volume :
               request.getTrash() ? Trash.volumes(view) : VolumeQueries.volumes(view)) {
-            if (access.mayRead(volume)) {
+            if (access.maySee(volume)) {
               list.addVolumes(VolumeDescriptions.describe(view, volume, access));
             }
           }

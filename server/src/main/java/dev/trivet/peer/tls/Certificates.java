@@ -81,15 +81,18 @@ public final class Certificates {
    * that signed the chain. Of several versions of that CA, the one that lasts longest counts.
    */
   public X509Certificate firstToExpire() {
-    TlsKeyMaterial material = current();
-    Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
-    X509ExtendedTrustManager trust = material.trust();
-    X500Principal issuer = material.chain().getLast().getIssuerX500Principal();
-    Optional<X509Certificate> authority =
-        Stream.of(trust == null ? new X509Certificate[0] : trust.getAcceptedIssuers())
-            .filter(candidate -> candidate.getSubjectX500Principal().equals(issuer))
-            .max(byExpiry);
-    return Stream.concat(material.chain().stream(), authority.stream()).min(byExpiry).orElseThrow();
+    return Stream.concat(current().chain().stream(), authorityOf(this).stream())
+        .min(Comparator.comparing(X509Certificate::getNotAfter))
+        .orElseThrow();
+  }
+
+  /** Of this port's CAs that have the name of a port's issuer, the one that lasts longest. */
+  public Optional<X509Certificate> authorityOf(Certificates port) {
+    X509ExtendedTrustManager trust = current().trust();
+    X500Principal issuer = port.current().chain().getLast().getIssuerX500Principal();
+    return Stream.of(trust == null ? new X509Certificate[0] : trust.getAcceptedIssuers())
+        .filter(candidate -> candidate.getSubjectX500Principal().equals(issuer))
+        .max(Comparator.comparing(X509Certificate::getNotAfter));
   }
 
   /** The content of the files, which is a new object after each change. */

@@ -2,6 +2,7 @@ package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.common.DriverRole;
+import dev.trivet.common.ViewerRole;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.Principal;
@@ -87,6 +88,15 @@ public final class AccessRules {
   public boolean hasRole(String user, String role) {
     User known = users.get(user);
     return known != null && known.roleNames.contains(role);
+  }
+
+  /** Whether the user has the built-in {@link ViewerRole}, and not an added role of that name. */
+  public boolean isViewer(String user) {
+    User known = users.get(user);
+    return known != null
+        && known.roleNames.contains(ViewerRole.NAME)
+        && known.roles.stream()
+            .noneMatch(role -> role.getName().toStringUtf8().equals(ViewerRole.NAME));
   }
 
   /**

@@ -2,11 +2,13 @@ package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
 import dev.trivet.common.StorageRoles;
+import dev.trivet.common.ViewerRole;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Permission;
 import dev.trivet.proto.log.HashedPassword;
 import dev.trivet.proto.log.RoleRecord;
 import dev.trivet.proto.log.UserRecord;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Rows;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +64,9 @@ public final class AuthQueries {
   }
 
   static boolean isBuiltIn(Rows rows, String role) {
-    return StorageRoles.ALL.contains(role) && AuthRows.hasStorageRoles(rows);
+    return role.equals(ViewerRole.NAME)
+        ? FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_8
+        : StorageRoles.ALL.contains(role) && AuthRows.hasStorageRoles(rows);
   }
 
   static RoleRecord addedRole(Rows rows, String name) {

@@ -1,6 +1,7 @@
 package dev.trivet.state.auth;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import dev.trivet.common.DriverRole;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.Compare;
@@ -11,10 +12,12 @@ import dev.trivet.proto.etcd.TxnRequest;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Principal;
 import dev.trivet.state.backup.RestoreJobs;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.leases.LeaseQueries;
 import dev.trivet.store.Rows;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +26,18 @@ import org.jspecify.annotations.Nullable;
  * null if access is allowed.
  */
 public final class Permissions {
+  /** Completes "user 'NAME' ...". */
+  public static final String NEEDS_ROOT = "needs the role root for this";
+
+  private static final int MAX_QUOTED_BYTES = 100;
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final AccessRules rules;
   private final Rows rows;
   private final Principal principal;
+
+  /** What a denial at this point of the check is about. It never names a key of a lease. */
+  private Supplier<String> missing = () -> NEEDS_ROOT;
 
   private Permissions(AccessRules rules, Rows rows, Principal principal) {
     this.rules = rules;
@@ -40,6 +50,34 @@ public final class Permissions {
     return rules.isEnabled()
         ? new Permissions(rules, rows, command.getAskedBy()).authorize(command)
         : null;
+  }
+
+  /** The message for a command that {@link #reject} denies with PERMISSION_DENIED. */
+  public static String explain(AccessRules rules, Rows rows, Command command) {
+    Permissions check = new Permissions(rules, rows, command.getAskedBy());
+    var _ = check.authorize(command);
+    return denial(rules, check.principal, check.missing.get());
+  }
+
+  /**
+   * The message of a denial.
+   *
+   * @param missing completes "user 'NAME' ..."
+   */
+  public static String denial(AccessRules rules, Principal principal, String missing) {
+    return "permission denied: user '"
+        + principal.getUser()
+        + "' "
+        + (rules.rejectUser(principal) == null ? missing : "does not exist");
+  }
+
+  /** Completes "user 'NAME' ..." for the keys of a request. */
+  public static String mayNot(String verb, ByteString key, ByteString end) {
+    return "has no role that may "
+        + verb
+        + (end.isEmpty() ? " the key '" : " all keys of the range from '")
+        + TextFormat.escapeBytes(key.substring(0, Math.min(key.size(), MAX_QUOTED_BYTES)))
+        + "'";
   }
 
   /** Whether a transaction that only reads may read these rows. */
@@ -111,7 +149,6 @@ public final class Permissions {
           AUTH_DISABLE,
           ADD_USER,
           DELETE_USER,
-          CHANGE_PASSWORD,
           GRANT_ROLE,
           REVOKE_ROLE,
           ADD_ROLE,
@@ -119,6 +156,11 @@ public final class Permissions {
           GRANT_PERMISSION,
           REVOKE_PERMISSION ->
           rules.rejectRoot(principal);
+      case CHANGE_PASSWORD ->
+          isOwnPassword(command.getChangePassword().getName())
+              // A token that was signed before the last change must not undo it.
+              ? rules.rejectRevision(principal)
+              : rules.rejectRoot(principal);
       // The end of a restore activates the snapshot's users. A retry of it does nothing.
       case RESTORE ->
           command.getRestore().hasEnd() && isRestored(command.getRestore().getEnd().getId())
@@ -155,27 +197,49 @@ public final class Permissions {
     };
   }
 
+  private boolean isOwnPassword(String user) {
+    return FeatureLevel.in(rows) >= FeatureLevel.VERSION_0_8
+        && user.equals(principal.getUser())
+        && rules.rejectRoot(principal) == ErrorCode.PERMISSION_DENIED;
+  }
+
+  private @Nullable ErrorCode rejectRead(ByteString key, ByteString end) {
+    return explained(rules.rejectRead(principal, key, end), "read", key, end);
+  }
+
+  private @Nullable ErrorCode rejectWrite(ByteString key, ByteString end) {
+    return explained(rules.rejectWrite(principal, key, end), "write", key, end);
+  }
+
+  private @Nullable ErrorCode explained(
+      @Nullable ErrorCode rejection, String verb, ByteString key, ByteString end) {
+    if (rejection != null) {
+      missing = () -> mayNot(verb, key, end);
+    }
+    return rejection;
+  }
+
   private boolean isRestored(long snapshot) {
     return Counter.RESTORED_SNAPSHOT.in(rows) == snapshot && Counter.REVISION.in(rows) != 0;
   }
 
   private @Nullable ErrorCode authorize(PutRequest request) {
-    ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), ByteString.EMPTY);
+    ErrorCode rejection = rejectWrite(request.getKey(), ByteString.EMPTY);
     // Attaching a key to a lease ties it to the lease's other keys, so it needs write access to all
     // of them.
     if (rejection == null && request.getLease() != 0) {
       rejection = authorizeLease(request.getLease(), rules::rejectWrite);
     }
     if (rejection == null && request.getPrevKv()) {
-      rejection = rules.rejectRead(principal, request.getKey(), ByteString.EMPTY);
+      rejection = rejectRead(request.getKey(), ByteString.EMPTY);
     }
     return rejection;
   }
 
   private @Nullable ErrorCode authorize(DeleteRangeRequest request) {
-    ErrorCode rejection = rules.rejectWrite(principal, request.getKey(), request.getRangeEnd());
+    ErrorCode rejection = rejectWrite(request.getKey(), request.getRangeEnd());
     return rejection == null && request.getPrevKv()
-        ? rules.rejectRead(principal, request.getKey(), request.getRangeEnd())
+        ? rejectRead(request.getKey(), request.getRangeEnd())
         : rejection;
   }
 
@@ -185,7 +249,7 @@ public final class Permissions {
       return ErrorCode.USER_EMPTY;
     }
     for (Compare compare : request.getCompareList()) {
-      ErrorCode rejection = rules.rejectRead(principal, compare.getKey(), compare.getRangeEnd());
+      ErrorCode rejection = rejectRead(compare.getKey(), compare.getRangeEnd());
       if (rejection != null) {
         return rejection;
       }
@@ -199,8 +263,7 @@ public final class Permissions {
       ErrorCode rejection =
           switch (operation.getRequestCase()) {
             case REQUEST_RANGE ->
-                rules.rejectRead(
-                    principal,
+                rejectRead(
                     operation.getRequestRange().getKey(),
                     operation.getRequestRange().getRangeEnd());
             case REQUEST_PUT -> authorize(operation.getRequestPut());
@@ -228,6 +291,7 @@ public final class Permissions {
     if (bounds == null) {
       return null;
     }
+    missing = () -> "has no role that may use all keys of the lease";
     // A lease may have very many keys. Usually one permission covers them all.
     if (range.reject(principal, bounds.first(), bounds.last().concat(ZERO)) == null) {
       return null;

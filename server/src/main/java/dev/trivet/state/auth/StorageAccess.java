@@ -81,6 +81,20 @@ public final class StorageAccess {
     return may(StoragePermission.Kind.BUCKET, bucket.getName(), bucket.getOwner(), true);
   }
 
+  /** Whether the caller may see the volume's name, size, settings, mounts and snapshots. */
+  public boolean maySee(VolumeRecord volume) {
+    return mayRead(volume) || rules.isViewer(caller.getUser());
+  }
+
+  /** Whether the caller may see the bucket's name, size and settings. */
+  public boolean maySee(BucketRecord bucket) {
+    return mayRead(bucket) || rules.isViewer(caller.getUser());
+  }
+
+  public void requireSee(VolumeRecord volume) {
+    require(maySee(volume), "read volume " + volume.getName());
+  }
+
   public void requireRead(VolumeRecord volume) {
     require(mayRead(volume), "read volume " + volume.getName());
   }

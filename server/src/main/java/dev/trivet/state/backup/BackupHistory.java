@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupResult;
+import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.backup.HistoryUpdate;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
@@ -81,17 +82,25 @@ public final class BackupHistory {
     for (int i = MAX_RECORDS; i < records.size(); i++) {
       context.rows().delete(Table.BACKUP, key(records.get(i).getId()));
     }
-    String lastSuccess = BackupRuns.results(context.rows()).getLastSuccess().getBackupId();
-    if (update.getRemovedIdsList().contains(lastSuccess)) {
-      BackupRuns.replaceLastSuccess(
-          context,
-          records.stream()
-              .filter(record -> !record.getIsIncomplete())
-              .findFirst()
-              .map(BackupHistory::resultOf)
-              .orElse(null));
-    }
+    replacePruned(context, BackupRuns.results(context.rows(), ""), update, records);
+    BackupRuns.further(context.rows())
+        .forEach(status -> replacePruned(context, status, update, records));
     return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
+  }
+
+  /** If a schedule's last successful backup was pruned, the one before it takes its place. */
+  private static void replacePruned(
+      EntryContext context, BackupStatus status, HistoryUpdate update, List<BackupRecord> records) {
+    if (update.getRemovedIdsList().contains(status.getLastSuccess().getBackupId())) {
+      BackupStatus.Builder changed = status.toBuilder().clearLastSuccess();
+      records.stream()
+          .filter(record -> !record.getIsIncomplete())
+          .filter(record -> record.getScheduleName().equals(status.getScheduleName()))
+          .findFirst()
+          .map(BackupHistory::resultOf)
+          .ifPresent(changed::setLastSuccess);
+      BackupRuns.store(context, changed.build());
+    }
   }
 
   private static BackupResult resultOf(BackupRecord record) {

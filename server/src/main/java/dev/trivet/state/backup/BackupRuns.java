@@ -1,7 +1,10 @@
 package dev.trivet.state.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupResult;
 import dev.trivet.proto.backup.BackupStatus;
@@ -16,7 +19,6 @@ import dev.trivet.store.Table;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The backups in progress, and the result of the last one.
@@ -32,7 +34,8 @@ public final class BackupRuns {
   private static final int MAX_RUNS = 64;
   private static final int MAX_RESULT_BYTES = 4096;
   private static final byte RUN = 'r';
-  static final byte[] STATUS = {'s'};
+  private static final byte[] STATUS = {'s'};
+  private static final char FURTHER = 'n';
 
   private record Run(long id, RunRecord record) {}
 
@@ -40,7 +43,21 @@ public final class BackupRuns {
 
   /** Has no results if no backup has ended yet. */
   public static BackupStatus status(Rows rows) {
-    return results(rows).toBuilder().setRunning(runs(rows).size()).build();
+    return results(rows, "").toBuilder()
+        .setRunning(runs(rows).size())
+        .addAllFurther(further(rows))
+        .build();
+  }
+
+  /** The results of the further schedules, by name. */
+  static List<BackupStatus> further(Rows rows) {
+    List<BackupStatus> all = new ArrayList<>();
+    try (Cursor cursor = rows.scan(Table.BACKUP, new byte[] {FURTHER}, new byte[] {FURTHER + 1})) {
+      while (cursor.next()) {
+        all.add(parse(BackupStatus.parser(), cursor.value()));
+      }
+    }
+    return all;
   }
 
   /** The log time from which on garbage must be kept; {@link Long#MAX_VALUE} without a run. */
@@ -52,6 +69,9 @@ public final class BackupRuns {
   }
 
   public static Outcome update(EntryContext context, RunUpdate update) {
+    if (!update.getScheduleName().isEmpty() && !ScheduleNames.isFurther(update.getScheduleName())) {
+      return EntryContext.reject(ErrorCode.INVALID_ARGUMENT, "invalid name of a schedule");
+    }
     if (update.hasHistory()) {
       return BackupHistory.update(context, update.getHistory());
     }
@@ -71,7 +91,14 @@ public final class BackupRuns {
           return EntryContext.reject(
               ErrorCode.TOO_MANY_REQUESTS, MAX_RUNS + " backups are running, which is the most");
         }
-        renew(context, update.getRun(), run == null ? context.timeMillis() : run.getBeganMillis());
+        RunRecord.Builder renewed =
+            run == null
+                ? RunRecord.newBuilder()
+                    .setBeganMillis(context.timeMillis())
+                    .setScheduleName(update.getScheduleName())
+                : run.toBuilder();
+        renewed.setExpiresMillis(context.timeMillis() + TTL_MILLIS);
+        context.rows().put(Table.BACKUP, key(update.getRun()), renewed.build().toByteArray());
       }
       case END -> {
         if (run != null) {
@@ -100,15 +127,6 @@ public final class BackupRuns {
     }
   }
 
-  private static void renew(EntryContext context, long id, long beganMillis) {
-    RunRecord run =
-        RunRecord.newBuilder()
-            .setBeganMillis(beganMillis)
-            .setExpiresMillis(context.timeMillis() + TTL_MILLIS)
-            .build();
-    context.rows().put(Table.BACKUP, key(id), run.toByteArray());
-  }
-
   private static void end(EntryContext context, Run run, BackupResult reported) {
     context.rows().delete(Table.BACKUP, key(run.id()));
     BackupResult result =
@@ -117,7 +135,8 @@ public final class BackupRuns {
             .setEndedMillis(context.timeMillis())
             .build();
     // A killed run expires after its successor has ended, and must not hide that one's result.
-    BackupStatus.Builder status = results(context.rows()).toBuilder();
+    BackupStatus.Builder status =
+        results(context.rows(), run.record().getScheduleName()).toBuilder();
     if (result.getBeganMillis() >= status.getLast().getBeganMillis()) {
       status.setLast(result);
     }
@@ -125,21 +144,29 @@ public final class BackupRuns {
         && result.getBeganMillis() >= status.getLastSuccess().getBeganMillis()) {
       status.setLastSuccess(result);
     }
-    context.rows().put(Table.BACKUP, STATUS, status.build().toByteArray());
+    store(context, status.build());
   }
 
-  /** Replaces the last successful backup after it was pruned; null if no other is known. */
-  static void replaceLastSuccess(EntryContext context, @Nullable BackupResult successor) {
-    BackupStatus.Builder status = results(context.rows()).toBuilder().clearLastSuccess();
-    if (successor != null) {
-      status.setLastSuccess(successor);
+  /** Empty but for its name if nothing is stored for this schedule. */
+  static BackupStatus results(Rows rows, String scheduleName) {
+    byte[] row = rows.get(Table.BACKUP, statusKey(scheduleName));
+    return row == null
+        ? BackupStatus.newBuilder().setScheduleName(scheduleName).build()
+        : parse(BackupStatus.parser(), row);
+  }
+
+  /** A further schedule has results only while it exists, so a late report cannot revive it. */
+  static void store(EntryContext context, BackupStatus status) {
+    byte[] key = statusKey(status.getScheduleName());
+    if (status.getScheduleName().isEmpty() || status.hasSchedule()) {
+      context.rows().put(Table.BACKUP, key, status.toByteArray());
+    } else {
+      context.rows().delete(Table.BACKUP, key);
     }
-    context.rows().put(Table.BACKUP, STATUS, status.build().toByteArray());
   }
 
-  static BackupStatus results(Rows rows) {
-    byte[] row = rows.get(Table.BACKUP, STATUS);
-    return row == null ? BackupStatus.getDefaultInstance() : parse(BackupStatus.parser(), row);
+  private static byte[] statusKey(String scheduleName) {
+    return scheduleName.isEmpty() ? STATUS : (FURTHER + scheduleName).getBytes(UTF_8);
   }
 
   private static List<Run> runs(Rows rows) {

@@ -1,5 +1,6 @@
 package dev.trivet.state.backup;
 
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSchedule;
 import dev.trivet.proto.backup.BackupStatus;
@@ -7,7 +8,6 @@ import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.state.entry.EntryContext;
-import dev.trivet.store.Table;
 
 /** How often backups are expected, and the last verification, as commands have reported them. */
 final class BackupSchedules {
@@ -26,7 +26,16 @@ final class BackupSchedules {
           ErrorCode.INVALID_ARGUMENT,
           "a schedule or verification has at most 8 KiB, and intervals of at most a year");
     }
-    BackupStatus.Builder status = BackupRuns.results(context.rows()).toBuilder();
+    BackupStatus.Builder status =
+        BackupRuns.results(context.rows(), update.getScheduleName()).toBuilder();
+    if (!update.getScheduleName().isEmpty()
+        && !status.hasSchedule()
+        && schedule.getIntervalMillis() != 0
+        && BackupRuns.further(context.rows()).size() >= ScheduleNames.MAX_FURTHER) {
+      return EntryContext.reject(
+          ErrorCode.INVALID_ARGUMENT,
+          "a cluster has at most " + ScheduleNames.MAX_FURTHER + " further backup schedules");
+    }
     if (update.hasVerification()) {
       status.setVerification(
           update.getVerification().toBuilder().setEndedMillis(context.timeMillis()));
@@ -42,7 +51,7 @@ final class BackupSchedules {
               .setSinceMillis(isSame ? former.getSinceMillis() : context.timeMillis())
               .setReportedMillis(context.timeMillis()));
     }
-    context.rows().put(Table.BACKUP, BackupRuns.STATUS, status.build().toByteArray());
+    BackupRuns.store(context, status.build());
     return Outcome.newBuilder().setDone(Done.getDefaultInstance()).build();
   }
 }

@@ -3,6 +3,7 @@ package dev.trivet.state.cluster;
 import dev.trivet.common.ServedLevel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.Done;
 import dev.trivet.proto.log.Outcome;
@@ -73,7 +74,7 @@ public final class FeatureLevel {
    * because no node proposes anything below that level.
    */
   public static int requiredBy(Command command) {
-    if (extendsCopies(command) || extendsLimits(command)) {
+    if (extendsCopies(command) || extendsLimits(command) || extendsOperation(command)) {
       return VERSION_0_8;
     }
     return extendsAccess(command) || extendsVolumes(command) || extendsRecords(command)
@@ -119,6 +120,14 @@ public final class FeatureLevel {
     return command.getUpdateVolume().hasSnapshotLimit()
         || command.getCreateAccessKey().getSettings().getMayDeleteVersions()
         || command.getCreateAccessKey().getSettings().getMaySetRetention();
+  }
+
+  private static boolean extendsOperation(Command command) {
+    RunUpdate run = command.getBackupRun();
+    return command.getUpdateVolume().getId() != 0
+        || !run.getScheduleName().isEmpty()
+        || !run.getSchedule().getEndpoint().isEmpty()
+        || !run.getHistory().getAdded().getScheduleName().isEmpty();
   }
 
   /** The error for a request that needs a higher level than the cluster has. */

@@ -205,6 +205,9 @@ public final class VolumeCommands {
     if (volume == null) {
       return notFound(command.getName());
     }
+    if (command.getId() != 0 && command.getId() != volume.getId()) {
+      return nameIsTaken(command.getName());
+    }
     Outcome invalid = SnapshotSchedules.reject(command.getSnapshotSchedule());
     if (invalid == null && command.hasClaim()) {
       invalid = Claims.reject(command.getClaim());

@@ -62,8 +62,9 @@ import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
- * Makes every RPC, HTTP request and S3 operation as nobody, as a user without rights, and with a
- * key for one bucket. The calls come from the node's own tables, and each needs a rule here.
+ * Makes every RPC, HTTP request and S3 operation as nobody, as a user without rights, as a viewer,
+ * and with a key for one bucket. The calls come from the node's own tables, and each needs a rule
+ * here.
  *
  * <p>All that these callers must not reach is named "hidden", and has a size of 7777 bytes.
  */
@@ -113,7 +114,10 @@ final class EveryCallTest {
     add(Rule.OPEN, "Cluster", "MemberList");
     add(Rule.OPEN, "Health", "Check List Watch");
     add(Rule.OPEN, "Console", "GetOverview");
-    add(Rule.OPEN, "", "livez readyz health version metrics ui ui/ ui/login ui/logout v3/ v3beta/");
+    add(
+        Rule.OPEN,
+        "",
+        "ca.pem livez readyz health version metrics ui ui/ ui/login ui/logout v3/ v3beta/");
     add(Rule.ANY_USER, "Lease", "LeaseGrant LeaseTimeToLive");
     add(Rule.ANY_USER, "Maintenance", "Status Alarm");
     add(Rule.ANY_USER, "Volumes", "ListVolumes");
@@ -168,14 +172,31 @@ final class EveryCallTest {
     add(Rule.CLOSED, "Scrub", "GetScrub StartScrub");
   }
 
+  /** Those closed calls that a viewer may make. It may learn what is named "hidden". */
+  private static final Set<String> OF_A_VIEWER =
+      Set.of(
+          ("Volumes/GetVolume VolumeSnapshots/List Blobs/ListBuckets BucketSettings/GetBucket Webhooks/List"
+                  + " Monitor/GetDiagnostics Backups/ListHistory Standby/GetStatus Erasure/GetErasure"
+                  + " Services/Check Scrub/GetScrub")
+              .split(" ", -1));
+
+  /** In every key's value, name and content of an object, and secret. Also in Base64. */
+  private static final Pattern CONTENT = Pattern.compile("classified|Y2xhc3NpZmllZ");
+
   /** Requests that filling in the names does not make valid. */
   private static final Map<String, String> REQUESTS =
       Map.of(
-          "Objects/Transact", "conditions { bucket: 'NAME' key: 'NAME' }",
-          "KV/Txn", "success { request_range { key: 'NAME' } }",
+          "Objects/Transact",
+          "conditions { bucket: 'NAME' key: 'NAME' }",
+          "KV/Txn",
+          "success { request_range { key: 'NAME' } }",
           "Transfers/Put",
-              "header { put { bucket: 'NAME' key: 'NAME' content { md5: '\\xd4\\x1d\\x8c\\xd9\\x8f\\x00\\xb2\\x04\\xe9\\x80\\x09\\x98\\xec\\xf8\\x42\\x7e' } } }",
-          "AccessKeys/Create", "bucket: 'NAME'");
+          "header { put { bucket: 'NAME' key: 'NAME' content { md5: '\\xd4\\x1d\\x8c\\xd9\\x8f\\x00\\xb2\\x04\\xe9\\x80\\x09\\x98\\xec\\xf8\\x42\\x7e' } } }",
+          "AccessKeys/Create",
+          "bucket: 'NAME'",
+          // It would repeat the services of its request.
+          "Services/Check",
+          "");
 
   /** What the key may do in its own bucket. */
   private static final Set<String> OF_THE_KEY =
@@ -220,7 +241,9 @@ final class EveryCallTest {
   private final AccessKey bucketKey;
   private final AccessKey usersKey;
   private final List<String> faults = new ArrayList<>();
+  private final AccessKey viewersKey;
   private String usersCookie;
+  private String viewersCookie;
 
   EveryCallTest(@TempDir Path directory) throws Exception {
     this.directory = directory;
@@ -229,7 +252,14 @@ final class EveryCallTest {
     node.served()
         .services()
         .forEach(service -> addMethods(service.bindService().getServiceDescriptor()));
-    Channel root = node.enableAuthentication("plain", HIDDEN);
+    Channel root = node.enableAuthentication("plain", "watcher", HIDDEN);
+    prepare(root, "Auth/UserRevokeRole", "name: 'watcher' role: 'bucket-creator'");
+    prepare(root, "Auth/UserGrantRole", "user: 'watcher' role: 'viewer'");
+    prepare(root, "KV/Put", "key: 'classified' value: 'classified'");
+    prepare(
+        root,
+        "Webhooks/Set",
+        "name: 'events' settings { type: EVENTS } target { url: 'http://127.0.0.1:1/classified' token: 'classified' }");
     prepare(root, "Auth/UserRevokeRole", "name: 'plain' role: 'bucket-creator'");
     prepare(root, "Auth/RoleAdd", "name: 'hidden'");
     prepare(root, "Lease/LeaseGrant", "ID: 5 TTL: 3600");
@@ -246,6 +276,7 @@ final class EveryCallTest {
     prepare(root, "Blobs/CreateBucket", "bucket: 'hidden'");
     S3Client s3 = node.clientOf(root, "root");
     s3.putObject(put -> put.bucket(HIDDEN).key(HIDDEN), RequestBody.fromBytes(new byte[7777]));
+    s3.putObject(put -> put.bucket(HIDDEN).key("classified"), RequestBody.fromString("classified"));
     values.put(
         "upload_id",
         s3.createMultipartUpload(create -> create.bucket(HIDDEN).key(HIDDEN)).uploadId());
@@ -274,7 +305,9 @@ final class EveryCallTest {
             1));
     bucketKey = createKey(root, CreateAccessKeyRequest.newBuilder().setBucket(OWN));
     usersKey = createKey(root, CreateAccessKeyRequest.newBuilder().setUser("plain"));
+    viewersKey = createKey(root, CreateAccessKeyRequest.newBuilder().setUser("watcher"));
     usersCookie = calls.logIn("plain");
+    viewersCookie = calls.logIn("watcher");
   }
 
   @AfterAll
@@ -313,7 +346,8 @@ final class EveryCallTest {
     routes.ofObjects.forEach((route, operation) -> operations.put(route + " /hidden", operation));
 
     assertChangesNothing(() -> {
-      for (AccessKey key : List.of(AccessKey.getDefaultInstance(), usersKey, bucketKey)) {
+      for (AccessKey key :
+          List.of(AccessKey.getDefaultInstance(), usersKey, viewersKey, bucketKey)) {
         String listing = s3(key, "GET ", "ListBuckets", "", Map.of());
         check("ListBuckets", listing, S3_DENIAL, key.getUser().isEmpty());
         operations.forEach((route, operation) -> {
@@ -368,6 +402,7 @@ final class EveryCallTest {
                 : calls.http("POST", path, cookie, json(request(name, method, target))));
     if (path.equals("/ui/logout")) {
       usersCookie = calls.logIn("plain");
+      viewersCookie = calls.logIn("watcher");
     }
   }
 
@@ -377,6 +412,9 @@ final class EveryCallTest {
     if (rule == null) {
       faults.add(name + " has no rule");
       return;
+    }
+    for (String target : List.of(HIDDEN, "classified", MISSING, "")) {
+      checkViewer(name, rule, target, call.apply(viewersCookie, target));
     }
     // An access key is no login.
     String keyAsToken = usersCookie.replaceFirst("=.*", "=" + bucketKey.getSecretAccessKey());
@@ -392,6 +430,19 @@ final class EveryCallTest {
         check(name + " of a new name", call.apply(cookie, MISSING), DENIAL, false);
         check(name + " without a name", call.apply(cookie, ""), DENIAL, false);
       }
+    }
+  }
+
+  private void checkViewer(String call, Rule rule, String target, String outcome) {
+    boolean isDenied = DENIAL.matcher(outcome).find();
+    String fault = null;
+    if (target.equals(HIDDEN) && rule == Rule.CLOSED && isDenied == OF_A_VIEWER.contains(call)) {
+      fault = isDenied ? "was denied" : "was not denied";
+    } else if (!isDenied && outcome.startsWith(NodeCalls.OK) && CONTENT.matcher(outcome).find()) {
+      fault = "revealed content";
+    }
+    if (fault != null) {
+      faults.add(call + " by a viewer " + fault + ": " + Ascii.truncate(outcome, 500, "..."));
     }
   }
 
