@@ -80,7 +80,7 @@ public final class Access {
             .build());
   }
 
-  /** Changes a password and ends the user's tokens. */
+  /** Changes a password and ends the user's tokens. Every user may change its own. */
   public void changePassword(String name, String password) {
     attempts.write(
         AuthGrpc.getUserChangePasswordMethod(),

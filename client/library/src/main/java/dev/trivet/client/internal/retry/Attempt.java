@@ -29,6 +29,9 @@ final class Attempt<Q, A> {
   /** The error of an earlier attempt that may have been applied; null if there was none. */
   private @Nullable TrivetException unknown;
 
+  /** Why an earlier attempt reached no node. The last one may have had no time to find out. */
+  private @Nullable TrivetException unreachable;
+
   /**
    * @param isWrite whether a lost response leaves the outcome unknown
    * @param attemptEnd supplies the deadline for an attempt that starts now
@@ -74,6 +77,9 @@ final class Attempt<Q, A> {
     if (isWrite && isWithoutResponse(error)) {
       unknown = error;
     }
+    if (error.code() == ErrorCode.UNREACHABLE && !OneCall.hasTimedOutUnsent(error)) {
+      unreachable = error;
+    }
     OptionalLong pause = retryPolicy.pauseMillis(error.code());
     if (pause.isEmpty() || clientContext.later(this::send, pause.getAsLong()) == null) {
       result.completeExceptionally(reported(error));
@@ -83,6 +89,9 @@ final class Attempt<Q, A> {
   private TrivetException reported(TrivetException last) {
     if (unknown != null && retryPolicy.isWorthRepeating(last.code())) {
       return unknown;
+    }
+    if (unreachable != null && OneCall.hasTimedOutUnsent(last)) {
+      return unreachable;
     }
     return !isWrite && isWithoutResponse(last)
         ? ErrorCode.UNREACHABLE.exception("no node responded: " + last.getMessage(), last)

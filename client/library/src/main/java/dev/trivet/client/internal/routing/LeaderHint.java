@@ -1,16 +1,20 @@
 package dev.trivet.client.internal.routing;
 
+import dev.trivet.errors.TrivetException;
 import io.grpc.CallOptions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last reported address of the leader as "host:port", or empty. A stale hint makes a call
  * slower, never wrong. Written by any call's interceptor and read by the load balancer.
  */
 public final class LeaderHint {
+  private volatile @Nullable TrivetException unreachable;
+
   public static final CallOptions.Key<LeaderHint> OPTION =
       CallOptions.Key.createWithDefault("trivet-leader-hint", new LeaderHint());
 
@@ -71,5 +75,14 @@ public final class LeaderHint {
     if (address.equals(node)) {
       address = "";
     }
+  }
+
+  /** The last error of a call that found no node to connect to; null if there was none. */
+  public @Nullable TrivetException lastUnreachable() {
+    return unreachable;
+  }
+
+  public void noteUnreachable(TrivetException error) {
+    unreachable = error;
   }
 }

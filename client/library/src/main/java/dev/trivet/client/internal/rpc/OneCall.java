@@ -1,6 +1,7 @@
 package dev.trivet.client.internal.rpc;
 
 import com.google.protobuf.ByteString;
+import dev.trivet.client.internal.routing.LeaderHint;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import io.grpc.CallOptions;
@@ -10,18 +11,24 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A single attempt of a unary call, which ends in one response or one error. */
 public final class OneCall<A> implements StreamObserver<A> {
   private final RequestSentTracker requestSentTracker = new RequestSentTracker();
+  private final LeaderHint hint;
+  private final @Nullable TrivetException unreachableBefore;
   private final boolean isWrite;
   private final Consumer<A> onResponse;
   private final Consumer<TrivetException> onError;
   private @Nullable A response;
 
-  private OneCall(boolean isWrite, Consumer<A> onResponse, Consumer<TrivetException> onError) {
+  private OneCall(
+      LeaderHint hint, boolean isWrite, Consumer<A> onResponse, Consumer<TrivetException> onError) {
+    this.hint = hint;
+    this.unreachableBefore = hint.lastUnreachable();
     this.isWrite = isWrite;
     this.onResponse = onResponse;
     this.onError = onError;
@@ -42,7 +49,7 @@ public final class OneCall<A> implements StreamObserver<A> {
       @Nullable ByteString number,
       Consumer<A> onResponse,
       Consumer<TrivetException> onError) {
-    OneCall<A> observer = new OneCall<>(isWrite, onResponse, onError);
+    OneCall<A> observer = new OneCall<>(clientContext.hint(), isWrite, onResponse, onError);
     CallOptions options =
         CallOptions.DEFAULT
             .withDeadline(deadline)
@@ -66,10 +73,29 @@ public final class OneCall<A> implements StreamObserver<A> {
     }
     boolean hasLeft = requestSentTracker.mayHaveLeft();
     TrivetException error = StatusMapper.of(status, isWrite && hasLeft);
+    if (error.code() == ErrorCode.UNREACHABLE && !hasLeft) {
+      hint.noteUnreachable(error);
+    }
     onError.accept(
-        error.code() == ErrorCode.DEADLINE_EXCEEDED && !hasLeft
-            ? ErrorCode.UNREACHABLE.exception("no node accepted the request in time", error)
-            : error);
+        error.code() == ErrorCode.DEADLINE_EXCEEDED && !hasLeft ? neverSent(error) : error);
+  }
+
+  /** Whether an attempt ended at its deadline, before it had left this process. */
+  public static boolean hasTimedOutUnsent(TrivetException error) {
+    return error.code() == ErrorCode.UNREACHABLE
+        && error.getCause() instanceof TrivetException cause
+        && cause.code() == ErrorCode.DEADLINE_EXCEEDED;
+  }
+
+  /** A call may spend all its time waiting for a token, and only that request learns the reason. */
+  private TrivetException neverSent(TrivetException timeout) {
+    TrivetException reason = hint.lastUnreachable();
+    return ErrorCode.UNREACHABLE.exception(
+        "no node accepted the request in time"
+            + (reason == null || Objects.equals(reason, unreachableBefore)
+                ? ""
+                : ": " + reason.getMessage()),
+        timeout);
   }
 
   @Override

@@ -6,11 +6,12 @@ import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,15 +53,12 @@ public record ClientCertificates(
   public SslContext newContext() {
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-    if (!authorities.isEmpty()) {
-      builder.trustManager(authorities);
-    }
     if (key != null) {
       builder.keyManager(key, chain);
     }
     try {
-      return builder.build();
-    } catch (SSLException e) {
+      return builder.trustManager(NamingTrustManager.of(authorities)).build();
+    } catch (GeneralSecurityException | IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "the certificates are not usable for TLS: " + e.getMessage(), e);
     }
