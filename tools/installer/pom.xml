@@ -50,6 +50,10 @@
       <artifactId>grpc-stub</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java-util</artifactId>
+    </dependency>
+    <dependency>
       <groupId>dev.trivet</groupId>
       <artifactId>trivet-client</artifactId>
       <type>test-jar</type>

@@ -96,7 +96,7 @@ final class ScheduledBackupTest {
   }
 
   /** Stops the command in its pause between two backups. */
-  private static void runOneRound(BackupNode node, String command) throws InterruptedException {
+  static void runOneRound(BackupNode node, String command) throws InterruptedException {
     Thread thread =
         Thread.ofPlatform().daemon().start(() -> System.out.println(node.attempt(command)));
     try {

@@ -57,7 +57,7 @@ final class OutputFormsIT {
    * or nothing.
    */
   private static final Set<String> ELSEWHERE =
-      Set.of("mount", "umount", "volume-plugin", "csi", "blob cat", "volume files cat");
+      Set.of("mount", "umount", "volume-plugin", "csi", "blob cat", "volume files cat", "login");
 
   /**
    * How a command is used. In arguments {@code @} stands for something that no other use has.
@@ -213,6 +213,11 @@ final class OutputFormsIT {
               "--repo SCRATCH/repo --keep 1",
               "(" + BACKUP_ID + ")+"),
           Use.of("backup expect", "--every 1h", ""),
+          Use.after(
+              "backup create --repo SCRATCH/rekeyed --repo-key-file SCRATCH/key",
+              "backup change-key",
+              "SCRATCH/key --repo SCRATCH/rekeyed --repo-key-file SCRATCH/key",
+              ""),
           Use.refused("standby follow", "--repo SCRATCH/repo --max-lag soon", 2),
           Use.refused("standby status", "", ErrorCode.STANDBY_REFUSED.exitCode()),
           Use.refused("standby promote", "", ErrorCode.STANDBY_REFUSED.exitCode()),
@@ -422,7 +427,13 @@ final class OutputFormsIT {
     String first = words.getFirst();
     if (!List.of("version", "completion").contains(first)
         && !words.contains("verify")
-        && Stream.of("bench mount", "bench site", "bench apps", "backup ls", "backup prune")
+        && Stream.of(
+                "bench mount",
+                "bench site",
+                "bench apps",
+                "backup ls",
+                "backup prune",
+                "backup change-key")
             .noneMatch(command::startsWith)
         && !command.contains(S3_KEY)) {
       words.addAll(List.of("--endpoints", cluster.endpoints().getFirst()));

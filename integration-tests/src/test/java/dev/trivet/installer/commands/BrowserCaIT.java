@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,7 +30,11 @@ final class BrowserCaIT {
   private final String node =
       issue("10.0.0.1", "localhost", "127.0.0.1", "203.0.113.5", "2001:db8::5", "*.s3.example.com");
   private final String browserCa =
-      new Credentials(Pem.firstCertificate(bundle), bundle, List.of(Pem.certificate(node)), "")
+      new Credentials(
+              Pem.firstCertificate(bundle),
+              bundle,
+              List.of(Pem.certificate(node)),
+              new LinkedHashMap<>())
           .browserCa()
           .orElseThrow();
 
@@ -48,8 +53,10 @@ final class BrowserCaIT {
 
   @Test
   void thereIsNoneWithoutTlsOrForTheOperatorsCa() {
-    assertThat(new Credentials("", bundle, List.of(), "").browserCa()).isEmpty();
-    assertThat(new Credentials(root.certificate(), "", List.of(), "").browserCa()).isEmpty();
+    assertThat(new Credentials("", bundle, List.of(), new LinkedHashMap<>()).browserCa()).isEmpty();
+    assertThat(
+            new Credentials(root.certificate(), "", List.of(), new LinkedHashMap<>()).browserCa())
+        .isEmpty();
   }
 
   private String issue(String... names) {

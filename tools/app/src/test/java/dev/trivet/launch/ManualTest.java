@@ -39,6 +39,8 @@ final class ManualTest {
   private static final Pattern COMMAND =
       Pattern.compile("(?m)(?:^ *|`|[|&;] )(?:\\./)?trivet ([a-z][^`|&;#\\n]*)");
 
+  private static final Pattern CONSOLE_COMMAND = Pattern.compile("\\btrivet ([a-z][\\w -]*)");
+
   /** A type with at least two words in its name, optionally with its package or a member. */
   private static final Pattern TYPE =
       Pattern.compile(
@@ -137,6 +139,20 @@ final class ManualTest {
 
     assertThat(count).isGreaterThan(300);
     assertThat(unknown).isEmpty();
+  }
+
+  /** The browser tests run those that the console puts together from names. */
+  @Test
+  void theConsolesCommandsAndOptionsExist() throws IOException {
+    CommandLine root = Main.all();
+    List<String> commands = new ArrayList<>();
+    for (Path script : files(".js")) {
+      if (script.toString().contains("/console/ui/")) {
+        commands.addAll(matches(CONSOLE_COMMAND, Files.readString(script)));
+      }
+    }
+
+    assertThat(commands).hasSizeGreaterThan(10).allMatch(arguments -> isKnown(root, arguments));
   }
 
   private static boolean isKnown(CommandLine root, String arguments) {

@@ -21,11 +21,13 @@ final class BackupRun {
   private static final Duration RENEWAL = Duration.ofSeconds(30);
 
   private final BackupCalls calls;
+  private final String scheduleName;
   private final Progress progress;
   private final long id = new SecureRandom().nextLong() | 1;
   private boolean isEnded;
 
-  private BackupRun(BackupCalls calls, Progress progress) {
+  private BackupRun(BackupCalls calls, String scheduleName, Progress progress) {
+    this.scheduleName = scheduleName;
     this.calls = calls;
     this.progress = progress;
   }
@@ -34,8 +36,9 @@ final class BackupRun {
    * Does the work within a run, and reports its result. An incomplete backup has both an ID and an
    * error.
    */
-  static BackupSummary around(BackupCalls calls, Progress progress, Supplier<BackupSummary> work) {
-    BackupRun run = new BackupRun(calls, progress);
+  static BackupSummary around(
+      BackupCalls calls, String scheduleName, Progress progress, Supplier<BackupSummary> work) {
+    BackupRun run = new BackupRun(calls, scheduleName, progress);
     run.update(RunUpdate.Step.RENEW, BackupResult.getDefaultInstance());
     ScheduledExecutorService renewals = Workers.every(RENEWAL, "backup-run", run::renew);
     try {
@@ -77,6 +80,12 @@ final class BackupRun {
   }
 
   private void update(RunUpdate.Step step, BackupResult result) {
-    calls.updateRun(RunUpdate.newBuilder().setStep(step).setRun(id).setResult(result).build());
+    calls.updateRun(
+        RunUpdate.newBuilder()
+            .setStep(step)
+            .setRun(id)
+            .setScheduleName(scheduleName)
+            .setResult(result)
+            .build());
   }
 }

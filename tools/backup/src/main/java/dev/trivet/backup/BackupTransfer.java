@@ -15,6 +15,7 @@ import dev.trivet.backup.storage.Storage;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.transfer.ChunkReader;
 import dev.trivet.backup.transfer.EarlierRanges;
+import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.backup.transfer.SliceBounds;
 import dev.trivet.backup.transfer.Spool;
 import dev.trivet.client.TrivetClient;
@@ -63,8 +64,9 @@ public final class BackupTransfer {
    *
    * @param isOffsite it outlives the cluster's servers, wherever it seems to be
    * @param mayBePlain it needs no encryption
+   * @param isScheduled nobody watches, so a repository that is gone is not created again
    */
-  public record Choices(boolean isOffsite, boolean mayBePlain) {}
+  public record Choices(boolean isOffsite, boolean mayBePlain, boolean isScheduled) {}
 
   private record Piece(IndexDraft.UsedExtent of, int number, int sizeBytes) {
     long offset() {
@@ -122,7 +124,7 @@ public final class BackupTransfer {
         client,
         storage,
         options,
-        new Choices(/* isOffsite= */ false, /* mayBePlain= */ true),
+        new Choices(/* isOffsite= */ false, /* mayBePlain= */ true, /* isScheduled= */ false),
         _ -> Definitions.getDefaultInstance());
   }
 
@@ -142,8 +144,17 @@ public final class BackupTransfer {
     BackupCalls calls = new BackupCalls(client);
     return BackupRun.around(
         calls,
+        ScheduleReport.scheduleOf(cluster, storage).getScheduleName(),
         options.progress(),
         () -> {
+          // A schedule would otherwise start a new repository, and the loss would go unnoticed.
+          if (choices.isScheduled()
+              && !Repository.existsIn(storage)
+              && new ScheduleReport(client).hasBackupsIn(storage)) {
+            throw ErrorCode.BACKUP_NOT_FOUND.exception(
+                "the repository at %s is gone with its backups; to start a new one there, run 'trivet swarm backup' or one 'trivet backup create'"
+                    .formatted(storage.location()));
+          }
           if (options.passphrase() == null
               && !choices.mayBePlain()
               && !Repository.existsIn(storage)) {

@@ -4,6 +4,7 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.backup.transfer.BackupCalls;
 import dev.trivet.backup.transfer.RepositorySite;
+import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.api.ClusterStatusResponse;
@@ -51,6 +52,7 @@ public final class HistoryReport {
           choices.isOffsite()
               ? BackupRecord.Site.ELSEWHERE
               : RepositorySite.of(storage, status.getMembersList()));
+      record.setScheduleName(ScheduleReport.scheduleOf(status, storage).getScheduleName());
       record.setLacksStacks(backup.getLacksStacks());
       record.setIsPlainByChoice(choices.mayBePlain() && status.getFeatureLevel() >= CHOICE_LEVEL);
       send(status, record.build(), Set.of());

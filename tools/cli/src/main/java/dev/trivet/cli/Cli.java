@@ -8,6 +8,7 @@ import dev.trivet.cli.admin.ScrubCommand;
 import dev.trivet.cli.admin.SnapshotCommand;
 import dev.trivet.cli.auth.AccessKeyCommand;
 import dev.trivet.cli.auth.AuthCommand;
+import dev.trivet.cli.auth.LoginCommand;
 import dev.trivet.cli.auth.RoleCommand;
 import dev.trivet.cli.auth.UserCommand;
 import dev.trivet.cli.backup.BackupCommand;
@@ -35,6 +36,7 @@ import dev.trivet.cli.volume.UmountCommand;
 import dev.trivet.cli.volume.VolumeCommand;
 import dev.trivet.cli.volume.VolumePluginCommand;
 import dev.trivet.cli.webhooks.WebhooksCommand;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import java.security.Security;
 import java.util.ArrayList;
@@ -98,13 +100,26 @@ public final class Cli {
   private static CommandLine configure(CommandLine root) {
     Errors errors = new Errors();
     return root.setExecutionStrategy(Cli::run)
-        .setExecutionExceptionHandler(errors)
+        .setExecutionExceptionHandler((failure, command, parsed) ->
+            errors.handleExecutionException(explained(failure, command), command, parsed))
         .setParameterExceptionHandler(errors)
         .setHelpFactory(CommandHelp::new)
         .setUsageHelpWidth(CommandHelp.WIDTH)
         .setCaseInsensitiveEnumValuesAllowed(true)
         // An argument that begins with '@' is a value, or another program's: see 'lock'.
         .setExpandAtFiles(false);
+  }
+
+  /** Only the command knows whose password it has tried. */
+  private static Exception explained(Exception failure, CommandLine command) {
+    TrivetException error = Errors.errorOf(failure);
+    for (CommandSpec mixin : command.getCommandSpec().mixins().values()) {
+      if (error.code() == ErrorCode.AUTH_FAILED
+          && mixin.userObject() instanceof Connection connection) {
+        return connection.login().explain(error);
+      }
+    }
+    return failure;
   }
 
   private static int run(ParseResult parsed) {
@@ -145,6 +160,7 @@ public final class Cli {
         new TopCommand(),
         new ScrubCommand(),
         new WebhooksCommand(),
+        new LoginCommand(),
         new UserCommand(),
         new AccessKeyCommand(),
         new RoleCommand(),

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigFile {
   static final String NAME = "config";
 
-  /** A real one has less than 100 bytes. */
+  /** A real one has less than 250 bytes. */
   private static final int MAX_BYTES = 256;
 
   private ConfigFile() {}

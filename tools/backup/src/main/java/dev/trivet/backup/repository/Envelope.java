@@ -35,6 +35,9 @@ final class Envelope {
   /** As format 2. It keeps version 0.4, which knows no recipes, from opening the repository. */
   static final byte FORMAT_3 = 3;
 
+  /** As format 3, after a change of the key. Versions up to 0.7 would not find the master key. */
+  static final byte FORMAT_4 = 4;
+
   private static final byte[] MAGIC = "TRVBKUP".getBytes(US_ASCII);
   private static final int HEADER_BYTES = MAGIC.length + 1;
   private static final int NONCE_BYTES = 12;
@@ -46,6 +49,11 @@ final class Envelope {
 
   Envelope(@Nullable RepositoryKey key) {
     this.key = key;
+  }
+
+  /** Null without encryption. */
+  @Nullable RepositoryKey key() {
+    return key;
   }
 
   /** A frame of format 1 is this much larger than its payload. */
@@ -113,10 +121,10 @@ final class Envelope {
     }
     return switch (formatOf(file)) {
       case FORMAT_1 -> content(name, file, end);
-      case FORMAT_2, FORMAT_3 -> Encoding.decode(name, content(name, file, end));
+      case FORMAT_2, FORMAT_3, FORMAT_4 -> Encoding.decode(name, content(name, file, end));
       default ->
           throw ErrorCode.REPOSITORY_UNUSABLE.exception(
-              "the repository's file %s has format %d, and this version reads formats 1 to 3: upgrade trivet"
+              "the repository's file %s has format %d, and this version reads formats 1 to 4: upgrade trivet"
                   .formatted(name, formatOf(file) & 0xff));
     };
   }

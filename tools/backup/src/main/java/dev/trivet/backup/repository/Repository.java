@@ -118,6 +118,36 @@ public final class Repository {
     return open(storage, options, key);
   }
 
+  /**
+   * Makes the repository open with this passphrase and no other. Only the file "config" changes, so
+   * running commands go on, and whoever has kept the former file and its passphrase can still
+   * decrypt everything.
+   *
+   * @param meanwhile runs while both passphrases work, and they both do if it fails
+   * @throws TrivetException REPOSITORY_KEY if the repository is not encrypted
+   */
+  public void changeKey(String next, Runnable meanwhile) {
+    RepositoryKey key = envelope.key();
+    String present = options.passphrase();
+    if (key == null || present == null) {
+      throw ErrorCode.REPOSITORY_KEY.exception(
+          "the repository is not encrypted, and only a new one can get a key");
+    }
+    writeConfig(key.configFor(List.of(next, present)));
+    meanwhile.run();
+    writeConfig(key.configFor(List.of(next)));
+  }
+
+  private void writeConfig(RepositoryConfig changed) {
+    byte[] file = Envelope.PLAIN.seal(Envelope.FORMAT_4, ConfigFile.NAME, changed.toByteArray());
+    // The mirror first, so that it never has a key that the original has given up.
+    for (String name : List.of(Mirror.of(ConfigFile.NAME), ConfigFile.NAME)) {
+      storage.put(name, file);
+      storage.sync(name);
+    }
+    config = file;
+  }
+
   /** Only the file "config" changes. Earlier backups stay, and new ones share their files. */
   private void raiseFormat() {
     if (format() >= Envelope.FORMAT_3) {

@@ -2,10 +2,11 @@ package dev.trivet.backup.transfer;
 
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.api.ClusterStatusResponse;
-import dev.trivet.proto.backup.BackupRecord;
 import dev.trivet.proto.backup.BackupSchedule;
+import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.backup.RunUpdate;
 import dev.trivet.proto.backup.VerifyReport;
@@ -24,22 +25,44 @@ public final class ScheduleReport {
     this.status = client.cluster().requireSupported();
   }
 
+  /** The status of the further schedule that has this repository, or else of the default one. */
+  public static BackupStatus scheduleOf(ClusterStatusResponse status, Storage storage) {
+    return status.getBackup().getFurtherList().stream()
+        .filter(each -> each.getSchedule().getLocation().equals(storage.location()))
+        .filter(each -> each.getSchedule().getEndpoint().equals(storage.server()))
+        .findFirst()
+        .orElse(status.getBackup());
+  }
+
   /** The last verification if it was of this repository, and otherwise an empty message. */
   public BackupVerification lastVerification(Storage storage) {
-    BackupVerification last = status.getBackup().getVerification();
+    BackupVerification last = scheduleOf(status, storage).getVerification();
     return last.getLocation().equals(storage.location())
         ? last
         : BackupVerification.getDefaultInstance();
   }
 
   /** How long before the schedule's last report this was. Both are times of the log. */
-  public Duration ageOf(BackupVerification verification) {
-    long reportedMillis = status.getBackup().getSchedule().getReportedMillis();
+  public Duration ageOf(BackupVerification verification, Storage storage) {
+    long reportedMillis = scheduleOf(status, storage).getSchedule().getReportedMillis();
     return Duration.ofMillis(Math.max(0, reportedMillis - verification.getEndedMillis()));
   }
 
-  public void expect(BackupSchedule schedule) {
-    calls.updateRun(RunUpdate.newBuilder().setSchedule(schedule).build());
+  /** Sets a schedule, or removes it if that has no interval. */
+  public void expect(String name, BackupSchedule schedule) {
+    calls.updateRun(
+        RunUpdate.newBuilder()
+            .setScheduleName(name.equals(ScheduleNames.DEFAULT) ? "" : name)
+            .setSchedule(schedule)
+            .build());
+  }
+
+  /** Whether the cluster knows of a backup in this repository. */
+  public boolean hasBackupsIn(Storage storage) {
+    return calls.history().stream()
+        .anyMatch(each ->
+            each.getLocation().equals(storage.location())
+                && each.getEndpoint().equals(storage.server()));
   }
 
   /**
@@ -49,14 +72,11 @@ public final class ScheduleReport {
    * @param error empty if all backups are intact
    */
   public void verified(Storage storage, String error) {
-    List<BackupRecord> history = calls.history();
-    if (history.stream()
-        .noneMatch(each ->
-            each.getLocation().equals(storage.location())
-                && each.getEndpoint().equals(storage.server()))) {
+    if (!hasBackupsIn(storage)) {
       return;
     }
-    BackupVerification last = status.getBackup().getVerification();
+    BackupStatus schedule = scheduleOf(status, storage);
+    BackupVerification last = schedule.getVerification();
     if (error.isEmpty()
         && !last.getError().isEmpty()
         && !last.getLocation().equals(storage.location())) {
@@ -64,6 +84,7 @@ public final class ScheduleReport {
     }
     calls.updateRun(
         RunUpdate.newBuilder()
+            .setScheduleName(schedule.getScheduleName())
             .setVerification(
                 BackupVerification.newBuilder()
                     .setLocation(storage.location())

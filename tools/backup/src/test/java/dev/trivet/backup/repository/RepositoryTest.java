@@ -116,10 +116,41 @@ final class RepositoryTest {
         () -> Repository.open(storage(), options(KEY, Duration.ZERO)), ErrorCode.REPOSITORY_KEY);
 
     byte[] config = requireNonNull(storage().get("config"));
-    config[7] = 4;
+    config[7] = 5;
     storage().put("config", withChecksum("config", config));
 
-    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 4");
+    assertThatThrownBy(() -> repository(storage())).hasMessageContaining("has format 5");
+  }
+
+  @Test
+  void aChangedKeyReadsTheOldFilesAndAnInterruptionLeavesBothKeysWorking() {
+    String next = "the key that follows";
+    Repository first = Repository.openOrCreate(storage(), options(KEY, Duration.ZERO));
+    byte[] file = first.envelope().seal("name", new byte[] {7});
+
+    assertThatThrownBy(() ->
+            first.changeKey(
+                next,
+                () -> {
+                  throw new IllegalStateException("interrupted");
+                }))
+        .hasMessage("interrupted");
+    assertThat(
+            Repository.open(storage(), options(next, Duration.ZERO)).envelope().open("name", file))
+        .containsExactly(7);
+    Repository.open(storage(), options(KEY, Duration.ZERO)).changeKey(next, () -> {});
+    // A backup that began before the change must not bring the old key back, nor may the mirror.
+    try (RepositoryLock lock = first.lockShared()) {
+      first.repairMirror(lock);
+    }
+    storage().delete("config");
+    storage().put("backups/20270101T000000Z-00000000", file);
+
+    assertFails(
+        () -> Repository.open(storage(), options(KEY, Duration.ZERO)), ErrorCode.REPOSITORY_KEY);
+    Envelope changed = Repository.open(storage(), options(next, Duration.ZERO)).envelope();
+    assertThat(changed.open("name", file)).containsExactly(7);
+    assertThat(changed.hash(file)).isEqualTo(first.envelope().hash(file));
   }
 
   /** The check values are those of a key of two lines: with LF, and with CRLF. */

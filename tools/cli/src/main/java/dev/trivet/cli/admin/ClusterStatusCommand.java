@@ -1,5 +1,6 @@
 package dev.trivet.cli.admin;
 
+import dev.trivet.cli.backup.Intervals;
 import dev.trivet.cli.backup.StandbyCommand;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.Seconds;
@@ -7,6 +8,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ClusterHealth;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.Effect;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
@@ -17,11 +19,10 @@ import dev.trivet.proto.backup.BackupStatus;
 import dev.trivet.proto.backup.BackupVerification;
 import dev.trivet.proto.console.Verdict;
 import io.grpc.Deadline;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -113,7 +114,18 @@ final class ClusterStatusCommand extends ClientAction {
     if (status.hasLayout()) {
       LayoutTable.print(status, output);
     }
-    printBackup(status.getBackup());
+    for (BackupStatus schedule : ScheduleNames.allIn(status.getBackup())) {
+      boolean isOnly = status.getBackup().getFurtherCount() == 0;
+      if (!isOnly) {
+        output.line(
+            "backup schedule %s: %s"
+                .formatted(ScheduleNames.of(schedule), schedule.getSchedule().getLocation()));
+      }
+      printBackup(schedule, line -> output.line(isOnly ? line : "  " + line));
+    }
+    if (status.getBackup().getRunning() > 0) {
+      output.line("backups in progress: " + status.getBackup().getRunning());
+    }
     if (status.hasStandby()) {
       StandbyCommand.describe(status.getStandby()).forEach(output::line);
     }
@@ -132,35 +144,30 @@ final class ClusterStatusCommand extends ClientAction {
     verdict.getDetailsList().forEach(detail -> output.line("  " + detail));
   }
 
-  private void printBackup(BackupStatus backup) {
+  private static void printBackup(BackupStatus backup, Consumer<String> lines) {
     BackupResult last = backup.getLast();
     if (!last.getError().isEmpty()) {
       String outcome = last.getBackupId().isEmpty() ? "FAILED" : last.getBackupId() + " INCOMPLETE";
-      output.line("last backup " + outcome + " at " + endOf(last) + ": " + last.getError());
+      lines.accept("last backup " + outcome + " at " + endOf(last) + ": " + last.getError());
     }
     if (backup.hasLastSuccess()) {
       BackupResult success = backup.getLastSuccess();
-      output.line("last successful backup: " + success.getBackupId() + ", ended " + endOf(success));
+      lines.accept(
+          "last successful backup: " + success.getBackupId() + ", ended " + endOf(success));
     }
     if (backup.hasSchedule()) {
-      output.line(
+      lines.accept(
           "backups are expected every "
-              + Duration.ofMillis(backup.getSchedule().getIntervalMillis())
-                  .toString()
-                  .substring(2)
-                  .toLowerCase(Locale.ROOT));
+              + Intervals.format(backup.getSchedule().getIntervalMillis()));
     }
     if (backup.hasVerification()) {
       BackupVerification check = backup.getVerification();
-      output.line(
+      lines.accept(
           "last verification of %s at %s: %s"
               .formatted(
                   check.getLocation(),
                   Output.time(check.getEndedMillis()),
                   check.getError().isEmpty() ? "intact" : "FAILED: " + check.getError()));
-    }
-    if (backup.getRunning() > 0) {
-      output.line("backups in progress: " + backup.getRunning());
     }
   }
 

@@ -95,7 +95,10 @@ public final class AccessKeyCommand {
 
   @Command(
       name = "ls",
-      footer = "Example: trivet access-key ls alice",
+      footer = {
+        "A use is recorded once an hour, so the last one may be that much later.",
+        "Example: trivet access-key ls alice"
+      },
       description = "List access keys, without their secret keys.")
   void list(
       @Mixin Connection connection,
@@ -170,7 +173,7 @@ public final class AccessKeyCommand {
           key.getBucket().isEmpty() ? key.getBucketPrefix() + "*" : key.getBucket(),
           time(key.getCreatedMillis()),
           time(key.getExpiresMillis()),
-          time(key.getLastUsedMillis()),
+          (key.getLastUsedMillis() == 0 ? "" : "~") + time(key.getLastUsedMillis()),
           status(key, hasAuthentication, Instant.now()),
           key.getDescription().replaceAll("\\p{Cc}", " "));
     }

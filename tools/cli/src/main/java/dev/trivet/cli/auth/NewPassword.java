@@ -9,6 +9,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the password that a command assigns to a user. */
@@ -30,15 +32,25 @@ public final class NewPassword {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "give USER:PASSWORD or --new-password-file, not both");
     }
-    String password = colon >= 0 ? given.substring(colon + 1) : read(file);
+    String password = colon >= 0 ? given.substring(colon + 1) : read(file, NewPassword::prompt);
     if (password.isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception("the new password is empty");
     }
     return password;
   }
 
+  /** The same for a password that a user has already, so the terminal asks once. */
+  static String readPresent(String user, @Nullable Path file) {
+    return read(
+        file,
+        console ->
+            new String(
+                Objects.requireNonNullElse(
+                    console.readPassword("Password of %s: ", user), new char[0])));
+  }
+
   @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again when there is no terminal.
-  private static String read(@Nullable Path file) {
+  private static String read(@Nullable Path file, Function<Console, String> prompt) {
     try {
       if (file != null) {
         try (InputStream in = Files.newInputStream(file)) {
@@ -46,10 +58,10 @@ public final class NewPassword {
         }
       }
       Console console = System.console();
-      return console != null && console.isTerminal() ? prompt(console) : read(System.in);
+      return console != null && console.isTerminal() ? prompt.apply(console) : read(System.in);
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "cannot read the new password: %s: %s"
+          "cannot read the password: %s: %s"
               .formatted(file == null ? "standard input" : file, FileErrors.reason(e)),
           e);
     }

@@ -5,6 +5,8 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.Prefixes;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.StorageRoles;
+import dev.trivet.common.ViewerRole;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.etcd.AuthRoleListResponse;
 import dev.trivet.proto.etcd.Permission;
@@ -64,7 +66,11 @@ public final class RoleCommand {
     output.show(
         () -> AuthRoleListResponse.newBuilder().addAllRoles(roles),
         () -> roles,
-        () -> roles.forEach(output::line));
+        () -> {
+          roles.forEach(output::line);
+          output.hint(
+              "Built in: root, " + ViewerRole.NAME + ", " + String.join(", ", StorageRoles.ALL));
+        });
   }
 
   @Command(

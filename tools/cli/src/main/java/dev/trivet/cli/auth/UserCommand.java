@@ -1,13 +1,22 @@
 package dev.trivet.cli.auth;
 
 import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.LoginOptions;
+import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.deployment.ClientConfiguration;
+import dev.trivet.installer.deployment.Users;
+import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.etcd.AuthUserGetResponse;
 import dev.trivet.proto.etcd.AuthUserListResponse;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -49,7 +58,8 @@ public final class UserCommand {
 
   @Command(
       name = "passwd",
-      description = "Change a user's password.",
+      description =
+          "Change your own password, or as root any user's. Your settings get the new one.",
       footer = "Example: trivet user passwd alice")
   void changePassword(
       @Mixin Connection connection,
@@ -62,8 +72,43 @@ public final class UserCommand {
                   "Read the new password from this file instead of the terminal or standard input.")
           @Nullable Path file) {
     String user = NewPassword.userIn(given);
-    connection.client().access().changePassword(user, NewPassword.read(given, file));
+    Optional<LoginOptions.Saved> saved = connection.login().saved();
+    boolean isSwarms =
+        saved.map(each -> ClientConfiguration.isOfSwarm(each.settings())).orElse(false);
+    if (isSwarms && user.equals("root")) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              "the swarm's secret would keep root's old password, which locks out the managers"),
+          "run 'trivet swarm passwd root', which changes both");
+    }
+    String password = NewPassword.read(given, file);
+    connection.client().access().changePassword(user, password);
+    saved
+        .filter(each -> each.user().equals(user) && user.equals(connection.login().userName()))
+        .ifPresent(each -> save(password, each.passwordFile(), output));
     output.done("changed the password of user " + user);
+    if (isSwarms && user.equals(Users.DRIVER)) {
+      output.hint(
+          "Unless the volume drivers have it already, run 'trivet swarm passwd " + user + "'.");
+    }
+  }
+
+  /** In place, so that the file keeps its owner, its mode and its links. */
+  private static void save(String password, Path file, Output output) {
+    try {
+      Files.writeString(
+          file, password + "\n", StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+      output.hint("wrote it to " + file);
+    } catch (IOException e) {
+      throw new CommandFailure(
+          ErrorCode.LOCAL_IO.exception(
+              "the password is changed, but "
+                  + file
+                  + " cannot be written: "
+                  + FileErrors.reason(e),
+              e),
+          "put the new password into that file");
+    }
   }
 
   @Command(
@@ -111,7 +156,8 @@ public final class UserCommand {
       name = "grant-role",
       description = "Grant a role to a user.",
       footer = {
-        "The built-in roles volume-creator and bucket-creator let it create volumes and buckets.",
+        "The built-in roles volume-creator and bucket-creator let it create volumes and buckets,",
+        "and viewer lets it see every status, but no content.",
         "Example: trivet user grant-role alice backup"
       })
   void grantRole(

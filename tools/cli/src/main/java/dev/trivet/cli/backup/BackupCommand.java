@@ -40,7 +40,8 @@ import picocli.CommandLine.Parameters;
       BackupCreateCommand.class,
       BackupRestoreCommand.class,
       BackupDefinitionsCommand.class,
-      BackupExpectCommand.class
+      BackupExpectCommand.class,
+      BackupChangeKeyCommand.class
     })
 public final class BackupCommand {
   private static final String STILL_LISTED =

@@ -2,9 +2,11 @@ package dev.trivet.cli.backup;
 
 import dev.trivet.backup.transfer.ScheduleReport;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSchedule;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,8 +26,8 @@ final class BackupExpectCommand extends ClientAction {
   @Option(
       names = "--verify-every",
       paramLabel = "DURATION",
-      description = "The interval of 'backup verify' (default: never).")
-  private String verifyEvery = "0";
+      description = "The interval of 'backup verify' (default: as before, or never).")
+  private @Nullable String verifyEvery;
 
   @Option(
       names = "--reset",
@@ -34,19 +36,33 @@ final class BackupExpectCommand extends ClientAction {
 
   @Override
   protected void run() {
-    if (resets == (every != null)) {
+    if (resets == (every != null || verifyEvery != null)) {
       throw ErrorCode.INVALID_ARGUMENT.exception("give either --every or --reset");
     }
-    BackupSchedule schedule =
-        every == null
-            ? BackupSchedule.getDefaultInstance()
-            : Intervals.schedule(every, verifyEvery, output);
-    new ScheduleReport(client()).expect(schedule);
+    BackupSchedule schedule = resets ? BackupSchedule.getDefaultInstance() : changed();
+    new ScheduleReport(client()).expect(ScheduleNames.DEFAULT, schedule);
     output.show(
         () -> schedule,
         List::of,
         () ->
             output.line(
-                "the verdict expects a backup every " + (every == null ? "day" : every.strip())));
+                "the verdict expects a backup every "
+                    + (resets ? "day" : Intervals.format(schedule.getIntervalMillis()))));
+  }
+
+  private BackupSchedule changed() {
+    BackupSchedule given =
+        Intervals.schedule(
+            Objects.requireNonNullElse(every, "1d"),
+            Objects.requireNonNullElse(verifyEvery, "0"),
+            output);
+    BackupSchedule former = client().cluster().status().getBackup().getSchedule();
+    return former.toBuilder()
+        .clearSinceMillis()
+        .clearReportedMillis()
+        .setIntervalMillis(
+            (every == null && former.getIntervalMillis() != 0 ? former : given).getIntervalMillis())
+        .setVerifyIntervalMillis((verifyEvery == null ? former : given).getVerifyIntervalMillis())
+        .build();
   }
 }

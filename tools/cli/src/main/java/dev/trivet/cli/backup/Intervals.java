@@ -6,6 +6,7 @@ import dev.trivet.client.Durations;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.BackupSchedule;
 import java.time.Duration;
+import java.util.Locale;
 
 /** Parses the intervals of commands that keep running. */
 public final class Intervals {
@@ -54,6 +55,11 @@ public final class Intervals {
                   .replace("N", text.strip()));
     }
     return interval;
+  }
+
+  /** Such as 6h or 1h30m. */
+  public static String format(long millis) {
+    return Duration.ofMillis(millis).toString().substring(2).toLowerCase(Locale.ROOT);
   }
 
   private static boolean isImplausible(String text) {

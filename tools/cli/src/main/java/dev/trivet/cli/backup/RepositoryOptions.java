@@ -18,7 +18,10 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.Durations;
 import dev.trivet.client.internal.input.SecretText;
 import dev.trivet.client.internal.input.TextInput;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.commands.ScheduledRepository;
+import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.localio.FileErrors;
 import java.io.IOException;
 import java.net.URI;
@@ -36,6 +39,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -45,7 +49,7 @@ import picocli.CommandLine.Spec;
 public final class RepositoryOptions {
   /** The next step for a user who has named no repository. */
   public static final String HOW_TO_GIVE =
-      "give --repo, or for that of 'trivet swarm backup' run '. ~/.config/trivet/backup.env'";
+      "give --repo, or for that of 'trivet swarm backup' add '--schedule default' or run '. ~/.config/trivet/backup.env'";
 
   private static final int MIN_KEY_CHARS = 16;
   private static final Pattern S3 =
@@ -57,6 +61,13 @@ public final class RepositoryOptions {
       paramLabel = "LOCATION",
       description = "DIR, s3://BUCKET/PREFIX or sftp://USER@HOST[:PORT]/PATH.")
   private String location = "";
+
+  @Option(
+      names = "--schedule",
+      paramLabel = "NAME",
+      description =
+          "Instead, the repository of this schedule of 'trivet swarm backup'; the first one is 'default'.")
+  private String schedule = "";
 
   @Option(
       names = "--repo-key-file",
@@ -93,6 +104,38 @@ public final class RepositoryOptions {
   /** A storage is created before the progress of its repository, but writes only afterwards. */
   private volatile Consumer<String> notes = _ -> {};
 
+  /** The options of {@code --schedule}, once they have been read. */
+  private @Nullable RepositoryOptions scheduled;
+
+  /** Picocli fills a mixin only as a part of a command. */
+  private static final class Holder {
+    @Mixin final RepositoryOptions repo = new RepositoryOptions();
+  }
+
+  public boolean namesSchedule() {
+    return !schedule.isBlank();
+  }
+
+  /** {@link ScheduleNames#DEFAULT} if none is named. */
+  public String scheduleName() {
+    if (namesSchedule() && spec.commandLine().getParseResult().hasMatchedOption("--repo")) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give --repo or --schedule, not both");
+    }
+    return ScheduleNames.parse(schedule);
+  }
+
+  /** A schedule's options replace those of the environment, which may be another repository's. */
+  private synchronized RepositoryOptions scheduled() {
+    if (scheduled == null) {
+      List<String> saved =
+          ScheduledRepository.readOptions(ClientConfiguration.defaultDirectory(), scheduleName());
+      scheduled = CommandLine.populateCommand(new Holder(), saved.toArray(String[]::new)).repo;
+      scheduled.bandwidth = bandwidth;
+      scheduled.lockWait = lockWait;
+    }
+    return scheduled;
+  }
+
   /** Prints a repository's warning on standard error. */
   public void note(String text) {
     spec.commandLine().getErr().println(text);
@@ -100,11 +143,11 @@ public final class RepositoryOptions {
   }
 
   public boolean isGiven() {
-    return !location.strip().isEmpty();
+    return !location.strip().isEmpty() || namesSchedule();
   }
 
   public boolean hasKey() {
-    return keyFile != null;
+    return namesSchedule() ? scheduled().hasKey() : keyFile != null;
   }
 
   /** Takes this file as if it had been given. */
@@ -113,7 +156,7 @@ public final class RepositoryOptions {
   }
 
   /** Works with the repository, and shows the progress meanwhile. */
-  <T> T use(Output output, Function<Repository, T> work) {
+  public <T> T use(Output output, Function<Repository, T> work) {
     try (Storage storage = storage();
         ProgressBar progress = new ProgressBar(output)) {
       return work.apply(Repository.open(storage, options(progress)));
@@ -122,6 +165,9 @@ public final class RepositoryOptions {
 
   /** The caller closes it. */
   public Storage storage() {
+    if (namesSchedule()) {
+      return scheduled().storage();
+    }
     String text = location.strip();
     if (SftpLocation.isUrl(text)) {
       return new SftpStorage(
@@ -193,6 +239,10 @@ public final class RepositoryOptions {
 
   /** Passes these options on to a command that runs on another machine. */
   public ServiceCommand forService(List<String> command) {
+    if (namesSchedule()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "a service needs --repo, not --schedule; 'trivet swarm backup' takes a schedule as --name");
+    }
     String text = location.strip();
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(
@@ -225,6 +275,9 @@ public final class RepositoryOptions {
   }
 
   public Repository.Options options(Progress progress) {
+    if (namesSchedule()) {
+      return scheduled().options(progress);
+    }
     notes = progress::note;
     RateLimit limit = new RateLimit(Quantities.rate("--repo-bandwidth", bandwidth, progress::note));
     return new Repository.Options(
@@ -232,13 +285,13 @@ public final class RepositoryOptions {
   }
 
   /** Text is used without the white space at its ends; any other content as hexadecimal digits. */
-  private static String passphrase(Path file) {
+  public static String passphrase(Path file) {
     byte[] bytes;
     try {
       bytes = TextInput.bytesOf(file);
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "cannot read --repo-key-file " + file + ": " + FileErrors.reason(e), e);
+          "cannot read the key file " + file + ": " + FileErrors.reason(e), e);
     }
     String passphrase;
     try {

@@ -44,6 +44,19 @@ public final class RetentionOptions implements CommandScoped {
     return new Retention(count(last), count(hourly), count(daily), count(weekly), count(monthly));
   }
 
+  /** For a command that keeps the rules that are left out, so that 0 must end one. */
+  public void dropZeros() {
+    last = unlessZero(last);
+    hourly = unlessZero(hourly);
+    daily = unlessZero(daily);
+    weekly = unlessZero(weekly);
+    monthly = unlessZero(monthly);
+  }
+
+  private static @Nullable Integer unlessZero(@Nullable Integer given) {
+    return given == null || given == 0 ? null : given;
+  }
+
   /** The same options, for another command. */
   public List<String> arguments() {
     return Stream.of(

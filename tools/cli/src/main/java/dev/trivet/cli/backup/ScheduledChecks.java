@@ -8,6 +8,7 @@ import dev.trivet.cli.options.Connection;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.TrivetClient;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.backup.BackupSchedule;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ScheduledChecks {
   private static final Duration RETRY = Duration.ofDays(1);
 
+  private final String name;
   private final BackupSchedule schedule;
   private final Connection connection;
   private final Output output;
@@ -34,7 +36,8 @@ final class ScheduledChecks {
   /** A verification, and its end on this process's monotonic clock. */
   private record Check(String error, long endedNanos) {}
 
-  ScheduledChecks(BackupSchedule schedule, Connection connection, Output output) {
+  ScheduledChecks(String name, BackupSchedule schedule, Connection connection, Output output) {
+    this.name = name;
     this.schedule = schedule;
     this.connection = connection;
     this.output = output;
@@ -42,11 +45,14 @@ final class ScheduledChecks {
 
   void announce(Storage storage) {
     try (TrivetClient client = connection.connect()) {
-      new ScheduleReport(client)
-          .expect(schedule.toBuilder().setLocation(storage.location()).build());
+      BackupSchedule.Builder located = schedule.toBuilder().setLocation(storage.location());
+      if (ScheduleNames.isFurther(name)) {
+        located.setEndpoint(storage.server());
+      }
+      new ScheduleReport(client).expect(name, located.build());
       ScheduleReport announced = new ScheduleReport(client);
       BackupVerification stored = announced.lastVerification(storage);
-      remember(stored, announced.ageOf(stored));
+      remember(stored, announced.ageOf(stored, storage));
     }
   }
 

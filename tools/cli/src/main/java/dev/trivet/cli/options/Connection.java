@@ -73,6 +73,10 @@ public final class Connection {
             && settings.defaultValue(command.findOption("--endpoints")) != null);
   }
 
+  public LoginOptions login() {
+    return login;
+  }
+
   /** Each as HOST:PORT. */
   public List<String> endpoints() {
     return Endpoints.parse(endpoints).addresses();

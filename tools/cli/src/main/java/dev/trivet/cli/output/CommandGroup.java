@@ -21,7 +21,7 @@ public enum CommandGroup {
       "doctor",
       "scrub",
       "webhook"),
-  ACCESS("Users and access", "user", "role", "access-key", "auth"),
+  ACCESS("Users and access", "login", "user", "role", "access-key", "auth"),
   KEYS(
       "Key-value store",
       "get",

@@ -123,7 +123,8 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
                   .setNext(next)
                   .setExitCode(error.code().exitCode())));
     } else {
-      err.println(message);
+      // The prefix is for etcd's clients.
+      err.println(message.replaceFirst("(^|: )etcdserver: ", "$1"));
       err.println("next: " + next);
     }
     err.flush();

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -233,6 +234,18 @@ public final class Settings implements IDefaultValueProvider {
   public @Nullable String valueOf(String key) {
     String variable = inEnvironment(key);
     return variable != null ? variable : file.values().get(key);
+  }
+
+  /** The settings file, if the value of this option of a parsed command is from there. */
+  public Optional<Path> fileThatSets(OptionSpec option) {
+    return origin(option.command().commandLine().getParseResult(), option).startsWith("file ")
+        ? Optional.of(Path.of(file.name()))
+        : Optional.empty();
+  }
+
+  /** The user that the settings file names; empty if it names none. */
+  public String userInFile() {
+    return file.values().getOrDefault("user", "").split(":", 2)[0];
   }
 
   private @Nullable String inEnvironment(String key) {

@@ -6,12 +6,15 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.commands.ManagerLogin;
 import dev.trivet.installer.commands.RepositorySetup;
 import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.RepositoryServices;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.restore.RecoverySecrets;
 import dev.trivet.installer.restore.Redeployment;
@@ -24,6 +27,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -35,10 +39,11 @@ final class Rebuild {
   /**
    * What to bring back.
    *
+   * @param schedule the one whose repository is read
    * @param backup as the user gave it; empty for the newest
    * @param revisionBump how many more revisions the restore skips
    */
-  record Request(String backup, long revisionBump, boolean isRehearsal) {}
+  record Request(String schedule, String backup, long revisionBump, boolean isRehearsal) {}
 
   /** The services are all that the backup has. */
   record Result(String backupId, List<String> services) {}
@@ -72,7 +77,17 @@ final class Rebuild {
         return;
       }
     }
-    var _ = inRepository("", backups -> backups.chooseForNewCluster(request.backup()));
+    Set<String> others = SwarmSchedules.of(file).without(request.schedule()).byName().keySet();
+    try {
+      var _ = inRepository("", backups -> backups.chooseForNewCluster(request.backup()));
+    } catch (TrivetException e) {
+      if (others.isEmpty()) {
+        throw e;
+      }
+      throw new CommandFailure(
+          e,
+          "to use another repository of this file, add --schedule " + String.join(" or ", others));
+    }
   }
 
   /** The revision is 1 in a new cluster, and 0 during a restore. */
@@ -113,11 +128,12 @@ final class Rebuild {
                 if (!request.isRehearsal()) {
                   restoreWebhooks(backups, cluster.client(), id);
                   // Only now, or a backup without the stacks would become the newest.
+                  SwarmSchedules schedules = SwarmSchedules.of(file);
                   new RepositorySetup(session, RepositoryServices.Kind.BACKUP)
-                      .start(file.getBackupCommandList(), file.getBackupFilesMap());
+                      .start(schedules.forService(), "");
                   var _ =
-                      ScheduledRepository.of(file)
-                          .writeVariables(session.options().clientDirectory());
+                      ManagerLogin.writeRepositories(
+                          session, schedules, session.swarm().secrets().keySet());
                 }
                 return new Result(id, services);
               });
@@ -185,7 +201,12 @@ final class Rebuild {
   }
 
   private <T> T inRepository(String cluster, Function<ServiceBackups, T> work) {
-    return SwarmRepository.use(ScheduledRepository.of(file), session, cluster, output, work);
+    return SwarmRepository.use(
+        ScheduledRepository.of(SwarmSchedules.of(file).require(request.schedule())),
+        session,
+        cluster,
+        output,
+        work);
   }
 
   private static String read(Path mark) {

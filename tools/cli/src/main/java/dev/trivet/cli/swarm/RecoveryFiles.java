@@ -9,17 +9,20 @@ import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.Secrets;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.proto.definitions.RecoveryFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Reads and writes the file that {@code trivet swarm rebuild} starts from. */
 final class RecoveryFiles {
   static final String NAME = "trivet-recovery.json";
 
+  private static final String KEY_NAME = "backup.key";
   private static final int FORMAT = 1;
   private static final long MAX_BYTES = 64L << 20;
   private static final String ABOUT =
@@ -33,12 +36,7 @@ final class RecoveryFiles {
     RecoveryFile file = content.setAbout(ABOUT).setFormat(FORMAT).build();
     try {
       if (Files.exists(path) && !isCoveredBy(path, file)) {
-        Path former = path;
-        for (int number = 1; Files.exists(former); number++) {
-          former = Path.of(path + "." + number);
-        }
-        notes.accept(
-            "the former recovery file has other keys, and is now " + Files.move(path, former));
+        notes.accept("the former recovery file has other keys, and is now " + moveAside(path));
       }
       var _ =
           ClientConfiguration.writePrivate(
@@ -55,7 +53,7 @@ final class RecoveryFiles {
    * @param scheduled the key of the present schedule; empty for none
    */
   static Path keyFileIn(Path directory, String scheduled) {
-    Path first = directory.toAbsolutePath().resolve("backup.key");
+    Path first = directory.toAbsolutePath().resolve(KEY_NAME);
     Path file = first;
     try {
       for (int number = 1; Files.exists(file); number++) {
@@ -72,10 +70,35 @@ final class RecoveryFiles {
         file, (scheduled.isEmpty() ? Secrets.randomText() : scheduled) + "\n");
   }
 
+  /** Makes this the key that {@link #keyFileIn} finds first. The former one gets a number. */
+  static Path replaceKey(Path directory, String key) {
+    Path file = directory.toAbsolutePath().resolve(KEY_NAME);
+    try {
+      if (Files.exists(file)) {
+        var _ = moveAside(file);
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot rename " + file + ": " + FileErrors.reason(e), e);
+    }
+    return ClientConfiguration.writePrivate(file, key + "\n");
+  }
+
+  private static Path moveAside(Path path) throws IOException {
+    Path free = path;
+    for (int number = 1; Files.exists(free); number++) {
+      free = Path.of(path + "." + number);
+    }
+    return Files.move(path, free);
+  }
+
+  private static List<ScheduledRepository> repositoriesOf(RecoveryFile file) {
+    return SwarmSchedules.of(file).byName().values().stream().map(ScheduledRepository::of).toList();
+  }
+
   private static boolean isCoveredBy(Path path, RecoveryFile next) {
     try {
       RecoveryFile former = read(path);
-      return ScheduledRepository.of(former).equals(ScheduledRepository.of(next))
+      return repositoriesOf(next).containsAll(repositoriesOf(former))
           && former.getClusterSecret().equals(next.getClusterSecret())
           && next.getSwarmSecretsMap()
               .entrySet()

@@ -6,10 +6,11 @@ import picocli.CommandLine.Command;
 
 @Command(
     name = "login",
-    description = "Write the client configuration, with root's password, from the swarm's secrets.",
+    description =
+        "Write the client configuration, with root's password and the backup repositories, from the swarm's secrets.",
     footer = {
       "",
-      "It works on any manager, also while a server is down. On a manager without a configuration,"
+      "It works on any manager, also while a server is down. If its configuration is missing or outdated,"
           + " the installed trivet command runs it by itself.",
       "Example: trivet swarm login"
     })

@@ -10,6 +10,7 @@ import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.Account;
+import dev.trivet.installer.deployment.ClientConfiguration;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
@@ -80,11 +81,7 @@ final class SwarmOptions {
                 ? variable("DOCKER_HOST", "unix:///var/run/docker.sock")
                 : dockerHost);
     Path directory =
-        Objects.requireNonNullElseGet(
-            clientDirectory,
-            () ->
-                Path.of(
-                    variable("XDG_CONFIG_HOME", variable("HOME", "/root") + "/.config"), "trivet"));
+        Objects.requireNonNullElseGet(clientDirectory, ClientConfiguration::defaultDirectory);
     return new SwarmSession(
         new SwarmSession.Options(manager, addresses, sshUser.strip(), given.get(), directory),
         new Steps(output::hint, Duration.ofSeconds(waitSeconds), isDryRun));

@@ -1,6 +1,7 @@
 package dev.trivet.cli.swarm;
 
 import dev.trivet.cli.backup.RevisionBump;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.commands.Installation;
 import dev.trivet.installer.deployment.SwarmSession;
@@ -41,6 +42,12 @@ final class SwarmRebuildCommand extends SessionCommand {
   private String backup = "";
 
   @Option(
+      names = "--schedule",
+      paramLabel = "NAME",
+      description = "Read the repository of this schedule (default: the first one).")
+  private String schedule = "";
+
+  @Option(
       names = "--rehearsal",
       description = "The original still runs: set no webhooks, and schedule no backups.")
   private boolean isRehearsal;
@@ -58,7 +65,8 @@ final class SwarmRebuildCommand extends SessionCommand {
           new Rebuild(
               session,
               file,
-              new Rebuild.Request(backup.strip(), revisionBump, isRehearsal),
+              new Rebuild.Request(
+                  ScheduleNames.parse(schedule), backup.strip(), revisionBump, isRehearsal),
               output);
       rebuild.checkBeforeInstalling();
       Installation.Result installed =

@@ -2,6 +2,7 @@ package dev.trivet.cli.swarm;
 
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.storage.Storage;
+import dev.trivet.cli.backup.KeyFiles;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.output.Output;
@@ -9,14 +10,10 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -33,7 +30,7 @@ final class SwarmRepository {
       Output output,
       Function<ServiceBackups, T> work) {
     String id = cluster.status().getClusterId();
-    return repo.isGiven()
+    return repo.isGiven() && !repo.namesSchedule()
         ? use(this::open, session, id, output, work)
         : use(scheduled(session), session, id, output, work);
   }
@@ -70,11 +67,13 @@ final class SwarmRepository {
     }
   }
 
-  private static ScheduledRepository scheduled(SwarmSession session) {
-    return ScheduledRepository.read(session)
-        .orElseThrow(() ->
-            ErrorCode.INVALID_ARGUMENT.exception(
-                "give the repository with --repo, because 'trivet swarm backup' has set up none"));
+  private ScheduledRepository scheduled(SwarmSession session) {
+    SwarmSchedules schedules = SwarmSchedules.read(session);
+    if (schedules.byName().isEmpty()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "give the repository with --repo, because 'trivet swarm backup' has set up none");
+    }
+    return ScheduledRepository.of(schedules.require(repo.scheduleName()));
   }
 
   private Opened open(ProgressBar progress) {
@@ -82,29 +81,13 @@ final class SwarmRepository {
     return new Opened(repo.storage(), options);
   }
 
-  /** The keys are in files only while the options are read, and if possible not on a disk. */
+  /** The keys are in files only while the options are read. */
   private static Opened openScheduled(ScheduledRepository scheduled, ProgressBar progress) {
-    Path memory = Path.of("/dev/shm");
-    Path directory =
-        Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
-    List<String> arguments = new ArrayList<>(scheduled.arguments());
-    List<Path> files = new ArrayList<>();
-    try {
-      try {
-        for (Map.Entry<String, String> each : scheduled.files().entrySet()) {
-          files.add(Files.createTempFile(directory, "trivet", ".key"));
-          Files.writeString(files.getLast(), each.getValue());
-          arguments.add("--" + each.getKey() + "=" + files.getLast());
-        }
-        return CommandLine.populateCommand(new SwarmRepository(), arguments.toArray(String[]::new))
-            .open(progress);
-      } finally {
-        for (Path file : files) {
-          Files.delete(file);
-        }
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    try (KeyFiles keys = new KeyFiles()) {
+      List<String> arguments = new ArrayList<>(scheduled.arguments());
+      arguments.addAll(keys.optionsFor(scheduled.files()));
+      return CommandLine.populateCommand(new SwarmRepository(), arguments.toArray(String[]::new))
+          .open(progress);
     }
   }
 }

@@ -71,6 +71,9 @@ final class SwarmStatusCommand extends SessionCommand {
         report.certificateExpiry() == null
             ? "TLS is off"
             : "the certificate is valid until " + report.certificateExpiry());
+    if (!report.caFingerprint().isEmpty()) {
+      output.line("the CA's fingerprint is " + report.caFingerprint());
+    }
     if (report.nodes().stream().anyMatch(node -> !node.state().equals("unknown"))) {
       output.line(
           "authentication is %s, and the feature level is %d"
@@ -86,6 +89,7 @@ final class SwarmStatusCommand extends SessionCommand {
             .put("firewalls", report.firewalls())
             .put("feature_level", report.featureLevel())
             .put("authentication", report.hasAuthentication())
+            .put("ca_fingerprint", report.caFingerprint())
             .put("problems", report.problems());
     return report.certificateExpiry() == null
         ? json

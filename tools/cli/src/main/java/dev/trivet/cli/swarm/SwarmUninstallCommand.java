@@ -5,6 +5,7 @@ import dev.trivet.cli.output.Output;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.Removal;
 import dev.trivet.installer.deployment.SwarmSession;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -54,8 +55,20 @@ final class SwarmUninstallCommand implements Callable<Integer> {
             deletesData
                 ? "Trivet and its data are removed"
                 : "Trivet is removed; its data, secrets and labels are kept");
+        output.hint(whatStays(session.options().clientDirectory()));
       }
       return 0;
     }
+  }
+
+  private static String whatStays(Path clientDirectory) {
+    return """
+    These stay, unless you remove them:
+    - on each server, Trivet's image, /etc/trivet, and the firewall rules ('trivet-firewall remove');
+    - on each manager, /usr/local/bin/trivet, and its unpacked program in ~/.cache/trivet;
+    - %s, here and on other managers, with root's password and the backups' keys and credentials;
+    - the backup repositories, which cannot be read without those keys.\
+    """
+        .formatted(clientDirectory);
   }
 }

@@ -52,7 +52,7 @@ public final class DfCommand extends ClientAction {
       if (e.code() != ErrorCode.PERMISSION_DENIED) {
         throw e;
       }
-      output.hint("This lists only what you may read. The root role sees everything.");
+      output.hint("This lists only what you may read. The roles root and viewer see everything.");
     }
     rows.sort(Comparator.comparingLong(Row::getTotalBytes).reversed());
     return SpaceReport.newBuilder()

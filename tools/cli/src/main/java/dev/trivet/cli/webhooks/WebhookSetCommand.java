@@ -15,10 +15,7 @@ import dev.trivet.proto.webhooks.WebhookSettings;
 import dev.trivet.proto.webhooks.WebhookType;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.cert.CertificateEncodingException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
@@ -188,17 +185,9 @@ final class WebhookSetCommand extends ClientAction {
       if (!pem.isEmpty()) {
         return pem;
       }
-      StringBuilder converted = new StringBuilder();
-      for (X509Certificate certificate : PemFiles.certificates(file)) {
-        converted.append(
-            "-----BEGIN CERTIFICATE-----\n%s\n%s"
-                .formatted(
-                    Base64.getEncoder().encodeToString(certificate.getEncoded()),
-                    END_OF_CERTIFICATE));
-      }
-      return converted.toString();
-    } catch (CertificateEncodingException e) {
-      throw PemFiles.bad(file, "a certificate is damaged", e);
+      return PemFiles.certificates(file).stream()
+          .map(PemFiles::encode)
+          .collect(Collectors.joining());
     } catch (IOException e) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
           "cannot read --receiver-ca " + file + ": " + FileErrors.reason(e), e);

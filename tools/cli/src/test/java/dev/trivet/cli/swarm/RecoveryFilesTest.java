@@ -50,6 +50,9 @@ final class RecoveryFilesTest {
     assertThat(RecoveryFiles.keyFileIn(client, key)).isEqualTo(made);
     assertThat(RecoveryFiles.keyFileIn(client, "another key")).hasContent("another key");
     assertThat(made).hasContent(key);
+
+    assertThat(RecoveryFiles.replaceKey(client, "changed")).isEqualTo(made).hasContent("changed");
+    assertThat(client.resolve("backup.key.2")).hasContent(key);
   }
 
   @Test

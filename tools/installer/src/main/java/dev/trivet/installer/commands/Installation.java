@@ -260,16 +260,17 @@ public final class Installation {
             .distinct()
             .toList();
     String driverName = variables.getOrDefault(StackVariables.DRIVER_PASSWORD, "");
-    String rootName = Secrets.current(Secrets.ROOT_PASSWORD, names);
     String idName = Secrets.current(Secrets.S3_ID, names);
     String keyName = Secrets.current(Secrets.S3_KEY, names);
     Map<String, String> contents =
         SecretReader.read(
             session,
             image.reference(),
-            Stream.concat(
-                    Stream.of(caName, caKeyName, driverName, rootName, idName, keyName),
-                    certificates.stream())
+            Stream.of(
+                    List.of(caName, caKeyName, driverName, idName, keyName),
+                    Secrets.of(Secrets.ROOT_PASSWORD, names),
+                    certificates)
+                .flatMap(List::stream)
                 .toList());
     Credentials credentials = Credentials.of(contents, caName, certificates, names);
     // The authentication of a cluster that was deployed by hand is left to its operator.

@@ -8,14 +8,19 @@ import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Image;
+import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.SecretReader;
 import dev.trivet.installer.deployment.Secrets;
 import dev.trivet.installer.deployment.Steps;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code trivet swarm login}: writes the client configuration from the swarm's secrets. It needs
@@ -34,10 +39,7 @@ public final class ManagerLogin {
     Map<String, String> s3 =
         SecretReader.read(
             session, Image.of(deployment.anyNode()).orAnyOn(session.manager()), List.of(id, key));
-    Path settings =
-        new ClientConfiguration(session.options().clientDirectory())
-            .write(deployment.hosts(), credentials.ca(), login.orElse(null));
-    credentials.browserCa().ifPresent(ca -> ClientConfiguration.writeBrowserCa(settings, ca));
+    Path settings = writeLogin(session, deployment, credentials, login.orElse(null));
     if (s3.size() == 2) {
       var _ =
           ClientConfiguration.writeS3(
@@ -47,7 +49,47 @@ public final class ManagerLogin {
               s3.getOrDefault(id, ""),
               s3.getOrDefault(key, ""));
     }
+    SwarmSchedules schedules = SwarmSchedules.read(session);
+    if (!schedules.byName().isEmpty()) {
+      var _ = writeRepositories(session, schedules, deployment.secrets());
+    }
     return settings;
+  }
+
+  /**
+   * Gives this manager's commands the repositories, and returns {@code backup.env}.
+   *
+   * @param secrets the names of the swarm's, from no later than the schedules
+   */
+  public static Path writeRepositories(
+      SwarmSession session, SwarmSchedules schedules, Set<String> secrets) {
+    Path directory = session.options().clientDirectory();
+    Path variables = ScheduledRepository.writeAll(schedules, directory);
+    new ClientConfiguration(directory)
+        .noteFetched(RepositoryServices.Kind.BACKUP.serviceName() + ".", secrets);
+    return variables;
+  }
+
+  static Path writeLogin(
+      SwarmSession session,
+      Deployment deployment,
+      Credentials credentials,
+      @Nullable Account login) {
+    ClientConfiguration files = new ClientConfiguration(session.options().clientDirectory());
+    Path settings = files.write(deployment.hosts(), credentials.ca(), login);
+    credentials.browserCa().ifPresent(ca -> ClientConfiguration.writeBrowserCa(settings, ca));
+    files.noteFetched(Secrets.ROOT_PASSWORD, settled(credentials.rootPasswords(), login));
+    return settings;
+  }
+
+  /** All but the secrets that are newer than the password in force, whose change may yet follow. */
+  static List<String> settled(SequencedMap<String, String> passwords, @Nullable Account login) {
+    List<String> fromWorking =
+        passwords.entrySet().stream()
+            .dropWhile(each -> !new Account("root", each.getValue()).equals(login))
+            .map(Map.Entry::getKey)
+            .toList();
+    return fromWorking.isEmpty() ? List.copyOf(passwords.keySet()) : fromWorking;
   }
 
   /** The configuration is needed most when the cluster is in trouble, so that is no failure. */
@@ -62,7 +104,10 @@ public final class ManagerLogin {
           throw e;
         }
         session.progress().say("warning: the password could not be checked: " + e.getMessage());
-        return cluster.login();
+        // Of several, the oldest makes the next command ask again which one is in force.
+        return credentials.rootPasswords().size() > 1
+            ? Optional.of(new Account("root", credentials.rootPasswords().lastEntry().getValue()))
+            : cluster.login();
       }
     }
   }

@@ -1,25 +1,44 @@
 package dev.trivet.installer.commands;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.trivet.client.Access;
+import dev.trivet.client.internal.rpc.StatusMapper;
+import dev.trivet.common.ScheduleNames;
 import dev.trivet.common.ServedLevel;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.Credentials;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.HelperTask;
 import dev.trivet.installer.deployment.Nodes;
 import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.installer.deployment.Secrets;
+import dev.trivet.installer.deployment.StoredService;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.deployment.Users;
 import dev.trivet.proto.api.ClusterStatusResponse;
+import dev.trivet.proto.backup.BackupSchedule;
+import dev.trivet.proto.backup.BackupStatus;
+import dev.trivet.proto.backup.BackupsGrpc;
+import dev.trivet.proto.backup.RunUpdate;
+import dev.trivet.proto.definitions.StoredCommand;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** {@code trivet swarm backup} and {@code trivet swarm standby}: a service, and its user. */
 public final class RepositorySetup {
@@ -28,6 +47,9 @@ public final class RepositorySetup {
   private final SwarmSession session;
   private final Kind kind;
   private final Deployment deployment;
+
+  /** Null until they are needed. Reading them takes seconds. */
+  private @Nullable Credentials credentials;
 
   /** Throws CHECK_FAILED unless the swarm runs Trivet. */
   public RepositorySetup(SwarmSession session, Kind kind) {
@@ -39,29 +61,119 @@ public final class RepositorySetup {
   /**
    * Returns once the service has reached the cluster.
    *
-   * @param files by the name of an option, the content of the file that it names
+   * @param password of the service's user, so that an interruption locks nobody out; empty for a
+   *     new one
    */
-  public void start(List<String> command, Map<String, String> files) {
+  public void start(StoredCommand command, String password) {
     try (ClusterConnection cluster = connect()) {
-      new Nodes(session, cluster).awaitLogin();
       ClusterStatusResponse before = cluster.status();
       ServedLevel.require(before.getFeatureLevel());
-      List<String> arguments = new ArrayList<>(command);
-      Map<String, String> secrets = new TreeMap<>(files);
+      List<String> arguments = new ArrayList<>(command.getArgumentsList());
+      Map<String, String> secrets = new TreeMap<>(command.getFilesMap());
       if (cluster.logIn()) {
+        String chosen = password.isEmpty() ? Secrets.randomText() : password;
         arguments.add("--user=" + kind.serviceName());
-        secrets.put("password-file", resetUser(cluster.client().access()));
+        secrets.put(StoredService.PASSWORD_OPTION, chosen);
+        session
+            .progress()
+            .change(
+                "give the user " + kind.serviceName() + " its password and the root role",
+                () -> Users.makeRoot(cluster.client().access(), kind.serviceName(), chosen));
       }
       session.repositoryServices().deploy(kind, target(), arguments, secrets);
       session.progress().await("the service works", () -> obstacles(before, cluster.status()));
+      if (kind == Kind.BACKUP) {
+        forgetAllBut(SwarmSchedules.of(command), cluster);
+      }
     }
+  }
+
+  /** Only after the former task has ended, because that would announce its schedules again. */
+  private void forgetAllBut(SwarmSchedules schedules, ClusterConnection cluster) {
+    for (BackupStatus known : cluster.status().getBackup().getFurtherList()) {
+      if (!schedules.byName().containsKey(known.getScheduleName())) {
+        RunUpdate removal =
+            RunUpdate.newBuilder()
+                .setScheduleName(known.getScheduleName())
+                .setSchedule(BackupSchedule.getDefaultInstance())
+                .build();
+        session
+            .progress()
+            .retry(
+                "the cluster has forgotten the schedule " + known.getScheduleName(),
+                () -> send(removal, cluster));
+      }
+    }
+  }
+
+  private static void send(RunUpdate update, ClusterConnection cluster) {
+    try {
+      var _ =
+          BackupsGrpc.newBlockingStub(cluster.client().channel())
+              .withDeadlineAfter(Duration.ofSeconds(15))
+              .updateRun(update);
+    } catch (StatusRuntimeException e) {
+      throw StatusMapper.of(e, /* mayHaveApplied= */ true);
+    }
+  }
+
+  /** The cluster's status, for checks before a change. */
+  public ClusterStatusResponse status() {
+    try (ClusterConnection cluster = connect()) {
+      return cluster.status();
+    }
+  }
+
+  /**
+   * Restarts the service, which begins with a backup for each schedule, and waits for these.
+   *
+   * @return their status afterwards
+   */
+  public List<BackupStatus> backUpNow(Set<String> names) {
+    try (ClusterConnection cluster = connect()) {
+      ClusterStatusResponse before = cluster.status();
+      session.repositoryServices().restart(kind);
+      session.progress().await("the service works", () -> obstacles(before, cluster.status()));
+      AtomicReference<BackupStatus> latest = new AtomicReference<>(before.getBackup());
+      session
+          .progress()
+          .await(
+              "the backup has ended",
+              () -> {
+                latest.set(cluster.status().getBackup());
+                return pending(names, before.getBackup(), requireNonNull(latest.get()));
+              },
+              () -> requireNonNull(latest.get()).getRunning() > 0);
+      return ScheduleNames.allIn(requireNonNull(latest.get())).stream()
+          .filter(each -> names.contains(ScheduleNames.of(each)))
+          .toList();
+    }
+  }
+
+  /**
+   * The schedules without a backup that began after the earlier status. Each backup follows a
+   * report of its schedule, so one that was running then has no later report before it.
+   */
+  static List<String> pending(Set<String> names, BackupStatus before, BackupStatus now) {
+    Map<String, Long> reported = new HashMap<>();
+    ScheduleNames.allIn(before)
+        .forEach(
+            each -> reported.put(ScheduleNames.of(each), each.getSchedule().getReportedMillis()));
+    Set<String> pending = new TreeSet<>(names);
+    for (BackupStatus each : ScheduleNames.allIn(now)) {
+      long reportedMillis = each.getSchedule().getReportedMillis();
+      if (reportedMillis != reported.getOrDefault(ScheduleNames.of(each), 0L)
+          && each.getLast().getBeganMillis() >= reportedMillis) {
+        pending.remove(ScheduleNames.of(each));
+      }
+    }
+    return pending.stream().map(name -> "that of the schedule " + name + " has not").toList();
   }
 
   /** Leaves the repository as it is, and a standby read-only. */
   public void remove() {
     session.repositoryServices().remove(kind, /* withSecrets= */ true);
     try (ClusterConnection cluster = connect()) {
-      new Nodes(session, cluster).awaitLogin();
       Access access = cluster.client().access();
       if (access.users().contains(kind.serviceName())) {
         // A standby cannot delete users.
@@ -93,19 +205,17 @@ public final class RepositorySetup {
 
   private ClusterConnection connect() {
     HelperTask.removeAbandoned(session);
-    return new ClusterConnection(session, deployment);
-  }
-
-  /** Returns the user's new password. */
-  private String resetUser(Access access) {
-    String user = kind.serviceName();
-    String password = Secrets.randomText();
-    session
-        .progress()
-        .change(
-            "give the user " + user + " a new password and the root role",
-            () -> Users.makeRoot(access, user, password));
-    return password;
+    if (credentials == null) {
+      credentials = Credentials.read(session, deployment);
+    }
+    ClusterConnection cluster = new ClusterConnection(session, deployment.hosts(), credentials);
+    try {
+      new Nodes(session, cluster).awaitLogin();
+      return cluster;
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
   }
 
   private List<String> obstacles(ClusterStatusResponse before, ClusterStatusResponse now) {

@@ -1,18 +1,18 @@
 package dev.trivet.installer.commands;
 
-import dev.trivet.docker.model.Service;
+import dev.trivet.common.ScheduleNames;
+import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClientConfiguration;
-import dev.trivet.installer.deployment.Image;
-import dev.trivet.installer.deployment.RepositoryServices.Kind;
-import dev.trivet.installer.deployment.SecretReader;
-import dev.trivet.installer.deployment.SwarmSession;
-import dev.trivet.proto.definitions.RecoveryFile;
+import dev.trivet.installer.deployment.SwarmSchedules;
+import dev.trivet.proto.definitions.StoredCommand;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -24,40 +24,65 @@ import java.util.TreeMap;
 public record ScheduledRepository(List<String> arguments, Map<String, String> files) {
   private static final String OPTIONS = "--(repo[a-z-]*|region|access-key-id|secret-key-file)=.*";
 
-  /** Empty if the swarm has no such service. */
-  public static Optional<ScheduledRepository> read(SwarmSession session) {
-    return session.swarm().services().stream()
-        .filter(service -> service.name().equals(Kind.BACKUP.serviceName()))
-        .findFirst()
-        .map(service -> of(session, service));
-  }
+  /** The file with a schedule's repository options, one a line. */
+  private static final String OPTIONS_FILE = "options";
 
-  /** The repository of a recovery file. */
-  public static ScheduledRepository of(RecoveryFile file) {
+  public static ScheduledRepository of(StoredCommand command) {
     return new ScheduledRepository(
-        file.getBackupCommandList().stream()
+        command.getArgumentsList().stream()
             .filter(word -> word.matches(OPTIONS) && !word.startsWith("--repo-bandwidth="))
             .toList(),
-        file.getBackupFilesMap());
+        command.getFilesMap());
   }
 
-  private static ScheduledRepository of(SwarmSession session, Service service) {
-    List<String> arguments = new ArrayList<>();
-    Map<String, String> secrets = new TreeMap<>();
-    for (String argument : service.container().arguments()) {
-      if (argument.matches(OPTIONS)) {
-        String option = argument.substring("--".length(), argument.indexOf('='));
-        if (!service.secret(option).isEmpty()) {
-          secrets.put(option, service.secret(option));
-        } else if (!option.equals("repo-bandwidth")) {
-          arguments.add(argument);
-        }
-      }
+  /**
+   * Gives this machine's commands the repositories of all schedules, and returns {@code
+   * backup.env}. The files of a former schedule stay, because they open its backups.
+   */
+  public static Path writeAll(SwarmSchedules schedules, Path clientDirectory) {
+    schedules
+        .byName()
+        .forEach((name, command) -> {
+          Path directory = directoryOf(clientDirectory, name);
+          ScheduledRepository repository = of(command);
+          List<String> options = new ArrayList<>(repository.arguments());
+          options.addAll(repository.writeFiles(directory));
+          var _ =
+              ClientConfiguration.writePrivate(
+                  directory.resolve(OPTIONS_FILE), String.join("\n", options) + "\n");
+        });
+    return of(schedules.require(ScheduleNames.DEFAULT)).writeVariables(clientDirectory);
+  }
+
+  /** The options that {@link #writeAll} has written for a schedule. */
+  public static List<String> readOptions(Path clientDirectory, String name) {
+    Path file = directoryOf(clientDirectory, name).resolve(OPTIONS_FILE);
+    try {
+      return Files.readAllLines(file);
+    } catch (NoSuchFileException e) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "this machine does not know the backup schedule '%s'; on a manager, 'trivet swarm login' fetches all"
+              .formatted(name),
+          e);
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot read " + file + ": " + e, e);
     }
-    Map<String, String> contents =
-        SecretReader.read(session, Image.of(service).orAnyOn(session.manager()), secrets.values());
-    secrets.replaceAll((_, name) -> contents.getOrDefault(name, ""));
-    return new ScheduledRepository(arguments, secrets);
+  }
+
+  public static Path directoryOf(Path clientDirectory, String name) {
+    return clientDirectory.toAbsolutePath().resolve("schedules").resolve(name);
+  }
+
+  /** Returns the options that name the files. Only their owner can read those. */
+  public List<String> writeFiles(Path directory) {
+    List<String> options = new ArrayList<>();
+    files.forEach((option, content) ->
+        options.add(
+            "--"
+                + option
+                + "="
+                + ClientConfiguration.writePrivate(directory.resolve(option), content)));
+    return options;
   }
 
   /**

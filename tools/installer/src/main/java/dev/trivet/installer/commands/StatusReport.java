@@ -18,6 +18,7 @@ import dev.trivet.installer.deployment.Server;
 import dev.trivet.installer.deployment.ServerCheck;
 import dev.trivet.installer.deployment.Steps;
 import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.installer.pki.Pem;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.api.MemberStatus;
 import dev.trivet.proto.services.ServicesCheck;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param drivers the state of the volume driver, by server
  * @param problems empty if the deployment could lose a server now
  * @param firewalls on, off, unknown or a problem, by server
+ * @param caFingerprint empty without TLS
  */
 public record StatusReport(
     List<Node> nodes,
@@ -49,7 +51,8 @@ public record StatusReport(
     boolean hasAuthentication,
     @Nullable Instant certificateExpiry,
     List<String> problems,
-    Map<String, String> firewalls) {
+    Map<String, String> firewalls,
+    String caFingerprint) {
   private static final Duration EXPIRY_WARNING = Duration.ofDays(90);
 
   /**
@@ -153,7 +156,8 @@ public record StatusReport(
         hasAuthentication,
         expiry.orElse(null),
         problems,
-        firewalls);
+        firewalls,
+        credentials.ca().isEmpty() ? "" : Pem.fingerprint(Pem.certificate(credentials.ca())));
   }
 
   private static Node describe(

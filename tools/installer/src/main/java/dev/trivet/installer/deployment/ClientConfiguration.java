@@ -6,18 +6,23 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The files with which the operator's commands and S3 clients reach the cluster. */
 public final class ClientConfiguration {
   private static final String HEADER =
       "# Written by 'trivet swarm'. Remove this line to keep it from replacing this file.\n";
+
+  private static final String LOGIN_HEADER = HEADER.replace("trivet swarm", "trivet login");
 
   private final Path directory;
 
@@ -33,9 +38,60 @@ public final class ClientConfiguration {
    * @return the settings file
    */
   public Path write(List<String> hosts, String ca, @Nullable Account login) {
-    Path home = isOperators() ? directory.resolve("swarm") : directory;
-    StringBuilder settings =
-        new StringBuilder(HEADER).append("endpoints = " + Deployment.endpointsOf(hosts) + "\n");
+    Path home = isForeign(HEADER) ? directory.resolve("swarm") : directory;
+    return write(home, HEADER, Deployment.endpointsOf(hosts), ca, login);
+  }
+
+  /** The same for {@code trivet login}, after {@link #requireOwnLogin}. */
+  public Path writeLogin(String endpoints, String ca, Account login) {
+    return write(directory, LOGIN_HEADER, endpoints, ca, login);
+  }
+
+  /** Throws INVALID_ARGUMENT if there are settings that {@code trivet login} did not write. */
+  public void requireOwnLogin() {
+    if (isForeign(LOGIN_HEADER)) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "%s exists, and 'trivet login' did not write it; remove it, or give another directory with --client-dir"
+              .formatted(directory.resolve("trivet.properties")));
+    }
+  }
+
+  /** Whether {@code trivet swarm} has written this settings file, and still replaces it. */
+  public static boolean isOfSwarm(Path settings) {
+    return readIfExists(settings).startsWith(HEADER);
+  }
+
+  /** Where commands look for their settings first. */
+  public static Path defaultDirectory() {
+    String home = System.getenv().getOrDefault("HOME", "");
+    String own = System.getenv().getOrDefault("XDG_CONFIG_HOME", "");
+    return Path.of(own.isBlank() ? (home.isBlank() ? "/root" : home) + "/.config" : own, "trivet");
+  }
+
+  /**
+   * Records of which swarm secrets this directory has the content, in place of the others with this
+   * prefix. The installed command logs in again when the swarm has one that is not recorded.
+   */
+  public void noteFetched(String prefix, Collection<String> secrets) {
+    Path marks = directory.resolve("fetched");
+    secrets.stream()
+        .filter(name -> name.startsWith(prefix))
+        .forEach(name -> writePrivate(marks.resolve(name), ""));
+    try (Stream<Path> files = Files.list(Files.createDirectories(marks))) {
+      for (Path file : files.toList()) {
+        String name = String.valueOf(file.getFileName());
+        if (name.startsWith(prefix) && !secrets.contains(name)) {
+          Files.deleteIfExists(file);
+        }
+      }
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception("cannot clean up " + marks + ": " + e, e);
+    }
+  }
+
+  private static Path write(
+      Path home, String header, String endpoints, String ca, @Nullable Account login) {
+    StringBuilder settings = new StringBuilder(header).append("endpoints = " + endpoints + "\n");
     if (!ca.isEmpty()) {
       settings.append("cacert = " + escape(writePrivate(home.resolve("ca.pem"), ca)) + "\n");
     }
@@ -111,9 +167,9 @@ public final class ClientConfiguration {
         .collect(Collectors.joining());
   }
 
-  private boolean isOperators() {
+  private boolean isForeign(String header) {
     String text = readIfExists(directory.resolve("trivet.properties"));
-    return !text.isEmpty() && !text.startsWith(HEADER);
+    return !text.isEmpty() && !text.startsWith(header);
   }
 
   private static String readIfExists(Path file) {
@@ -132,7 +188,12 @@ public final class ClientConfiguration {
   public static Path writePrivate(Path file, String content) {
     try {
       Path parent = Files.createDirectories(Objects.requireNonNull(file.getParent()));
-      Path temporary = Files.writeString(Files.createTempFile(parent, ".trivet", ".tmp"), content);
+      Path temporary =
+          Files.writeString(
+              Files.createTempFile(parent, ".trivet", ".tmp"),
+              content,
+              StandardOpenOption.WRITE,
+              StandardOpenOption.SYNC);
       return Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw ErrorCode.LOCAL_IO.exception("cannot write " + file + ": " + e, e);

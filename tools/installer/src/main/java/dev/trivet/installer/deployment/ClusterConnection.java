@@ -6,7 +6,7 @@ import dev.trivet.docker.http.DaemonAddress;
 import dev.trivet.docker.http.SshTunnel;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
-import dev.trivet.installer.pki.Pem;
+import dev.trivet.pem.PemFiles;
 import dev.trivet.proto.api.ClusterStatusResponse;
 import dev.trivet.proto.log.VolumeRecord;
 import java.io.IOException;
@@ -38,16 +38,17 @@ public final class ClusterConnection implements AutoCloseable {
     List<String> direct = hosts.stream().map(host -> host + ":" + Deployment.CLIENT_PORT).toList();
     boolean fitsTunnel =
         credentials.certificates().stream()
-            .allMatch(certificate -> Pem.names(certificate).contains("127.0.0.1"));
+            .allMatch(certificate -> PemFiles.names(certificate).contains("127.0.0.1"));
     this.tunnel =
         session.options().manager() instanceof DaemonAddress.Ssh ssh && fitsTunnel
             ? SshTunnel.open(ssh, direct)
             : null;
     this.endpoints = tunnel == null ? direct : tunnel.endpoints();
     this.ca = credentials.ca();
-    if (!credentials.rootPassword().isEmpty()) {
-      logins.add(new Account("root", credentials.rootPassword()));
-    }
+    credentials
+        .rootPasswords()
+        .values()
+        .forEach(password -> logins.add(new Account("root", password)));
     Optional.ofNullable(session.options().login()).ifPresent(logins::add);
   }
 
@@ -72,10 +73,7 @@ public final class ClusterConnection implements AutoCloseable {
     if (client == null) {
       TrivetClient.Builder builder = TrivetClient.builder(endpoints).deadline(TIMEOUT);
       login().ifPresent(login -> builder.user(login.user(), login.password()));
-      if (!ca.isEmpty()) {
-        trust(builder);
-      }
-      client = builder.connect();
+      client = trusting(builder, ca).connect();
     }
     return client;
   }
@@ -104,7 +102,11 @@ public final class ClusterConnection implements AutoCloseable {
           .contains(e.code())) {
         throw e.code()
             .exception(
-                "the swarm does not hold a valid root password; name a user with the root role by --user and --password-file ("
+                "the swarm does not hold a valid root password"
+                    + login()
+                        .map(last -> ", and the last login tried was that of user '" + last + "'")
+                        .orElse("")
+                    + "; name a user with the root role by --user and --password-file, with which 'trivet swarm passwd root' also repairs this ("
                     + e.getMessage()
                     + ")",
                 e);
@@ -129,11 +131,15 @@ public final class ClusterConnection implements AutoCloseable {
     }
   }
 
-  private void trust(TrivetClient.Builder builder) {
+  /** Makes a client trust the CAs in a PEM text, unless that is empty. */
+  public static TrivetClient.Builder trusting(TrivetClient.Builder builder, String ca) {
+    if (ca.isEmpty()) {
+      return builder;
+    }
     try {
       Path file = Files.createTempFile("trivet-ca", ".pem");
       try {
-        builder.trust(Files.writeString(file, ca));
+        return builder.trust(Files.writeString(file, ca));
       } finally {
         Files.delete(file);
       }

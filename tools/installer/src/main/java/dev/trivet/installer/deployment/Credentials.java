@@ -5,14 +5,17 @@ import dev.trivet.client.internal.input.TextInput;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.pki.CertificateAuthority;
 import dev.trivet.installer.pki.Pem;
+import dev.trivet.pem.PemFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +25,18 @@ import org.jspecify.annotations.Nullable;
  * such secret.
  *
  * @param certificates of the nodes; there are several while a rotation is incomplete
+ * @param rootPasswords by the names of their secrets, the newest first; there are several while a
+ *     change is incomplete
  */
 public record Credentials(
-    String ca, String caKey, List<X509Certificate> certificates, String rootPassword) {
+    String ca,
+    String caKey,
+    List<X509Certificate> certificates,
+    SequencedMap<String, String> rootPasswords) {
   public static Credentials read(SwarmSession session, Deployment deployment) {
     String ca = deployment.anyNode().secret(Deployment.CA_FILE);
     String caKey = Secrets.current(Secrets.CA_KEY, deployment.secrets());
-    String root = Secrets.current(Secrets.ROOT_PASSWORD, deployment.secrets());
+    List<String> root = Secrets.of(Secrets.ROOT_PASSWORD, deployment.secrets());
     List<String> certificates =
         deployment.nodes().values().stream()
             .map(node -> node.secret(Deployment.CERTIFICATE_FILE))
@@ -38,12 +46,16 @@ public record Credentials(
         SecretReader.read(
             session,
             Image.of(deployment.anyNode()).orAnyOn(session.manager()),
-            Stream.concat(Stream.of(ca, caKey, root), certificates.stream()).toList());
+            Stream.of(List.of(ca, caKey), root, certificates).flatMap(List::stream).toList());
     return of(contents, ca, certificates, deployment.secrets());
   }
 
   public static Credentials of(
       Map<String, String> contents, String ca, List<String> certificates, Set<String> secrets) {
+    SequencedMap<String, String> passwords = new LinkedHashMap<>();
+    for (String name : Secrets.of(Secrets.ROOT_PASSWORD, contents.keySet())) {
+      passwords.putFirst(name, SecretText.trim(contents.getOrDefault(name, "")));
+    }
     return new Credentials(
         contents.getOrDefault(ca, ""),
         contents.getOrDefault(Secrets.current(Secrets.CA_KEY, secrets), ""),
@@ -52,14 +64,25 @@ public record Credentials(
             .filter(Objects::nonNull)
             .map(Pem::certificate)
             .toList(),
-        SecretText.trim(
-            contents.getOrDefault(Secrets.current(Secrets.ROOT_PASSWORD, secrets), "")));
+        passwords);
+  }
+
+  /** The newest one. */
+  public String rootPassword() {
+    return rootPasswords.isEmpty() ? "" : rootPasswords.firstEntry().getValue();
+  }
+
+  /** The same after a further secret was created. */
+  public Credentials withRootPassword(String secret, String password) {
+    SequencedMap<String, String> passwords = new LinkedHashMap<>(rootPasswords);
+    passwords.putFirst(secret, password);
+    return new Credentials(ca, caKey, certificates, passwords);
   }
 
   /** All names in the nodes' certificates. */
   public List<String> names() {
     return certificates.stream()
-        .flatMap(certificate -> Pem.names(certificate).stream())
+        .flatMap(certificate -> PemFiles.names(certificate).stream())
         .distinct()
         .toList();
   }

@@ -65,7 +65,7 @@ public record Deployment(
   public static final String CA_FILE = "ca.pem";
   public static final String CERTIFICATE_FILE = "node.pem";
   static final String KEY_FILE = "node.key";
-  static final String ROOT_PASSWORD_FILE = "trivet-root-password";
+  public static final String ROOT_PASSWORD_FILE = "trivet-root-password";
 
   public static Deployment read(SwarmApi swarm) {
     Map<String, Service> services =

@@ -183,6 +183,12 @@ public final class RepositoryServices {
     }
   }
 
+  public void restart(Kind kind) {
+    changes.accept(
+        "restart the service " + kind.serviceName,
+        () -> swarm.update(kind.serviceName, ServiceEditor::forceUpdate));
+  }
+
   public void useEndpoints(String endpoints) {
     update(service -> service.setVariable(ENDPOINTS, endpoints));
   }

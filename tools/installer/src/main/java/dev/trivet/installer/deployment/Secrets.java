@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -92,6 +91,33 @@ public final class Secrets {
     }
   }
 
+  /** Creates a secret of a kind with the next number, and returns its name. */
+  public String createNext(String kind, String content) {
+    List<String> existing = of(kind, session.swarm().secrets().keySet());
+    String name = kind + (existing.isEmpty() ? 1 : versionOf(kind, existing.getLast()) + 1);
+    session
+        .progress()
+        .change("create the secret " + name, () -> session.swarm().createSecret(name, content));
+    return name;
+  }
+
+  /** Makes a service mount this secret as a file that it has already. */
+  public Consumer<ServiceEditor> using(String file, String name) {
+    String id = session.swarm().secrets().getOrDefault(name, "");
+    return service -> service.setSecret(file, name, id);
+  }
+
+  /** Removes the secrets of a kind before this one, and returns those that a service still uses. */
+  public List<String> removeBefore(String kind, String name) {
+    Supplier<List<String>> older =
+        () ->
+            of(kind, session.swarm().secrets().keySet()).stream()
+                .filter(each -> versionOf(kind, each) < versionOf(kind, name))
+                .toList();
+    older.get().forEach(session.swarm()::removeSecretIfUnused);
+    return older.get();
+  }
+
   /** The names that the next certificate and its key get. */
   public static Pair nextPair(Collection<String> existing) {
     int last =
@@ -116,14 +142,8 @@ public final class Secrets {
 
   /** Makes a node's service use a certificate. */
   public Consumer<ServiceEditor> using(Pair pair) {
-    Map<String, String> ids = session.swarm().secrets();
-    return service -> {
-      service.setSecret(
-          Deployment.CERTIFICATE_FILE,
-          pair.certificate(),
-          ids.getOrDefault(pair.certificate(), ""));
-      service.setSecret(Deployment.KEY_FILE, pair.key(), ids.getOrDefault(pair.key(), ""));
-    };
+    return using(Deployment.CERTIFICATE_FILE, pair.certificate())
+        .andThen(using(Deployment.KEY_FILE, pair.key()));
   }
 
   /** Removes the node certificates and keys that no service uses. */

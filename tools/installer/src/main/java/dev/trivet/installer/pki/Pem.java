@@ -6,13 +6,14 @@ import dev.trivet.errors.ErrorCode;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
-import java.util.Collection;
-import java.util.List;
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -46,18 +47,14 @@ public final class Pem {
     return block.find() ? block.group() + "\n" : "";
   }
 
-  /** The DNS names and IP addresses that a certificate is valid for. */
-  public static List<String> names(X509Certificate certificate) {
+  /** SHA-256, in the form that openssl and browsers show. */
+  public static String fingerprint(X509Certificate certificate) {
     try {
-      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-      return names == null
-          ? List.of()
-          : names.stream()
-              .filter(name -> name.getFirst() instanceof Integer type && (type == 2 || type == 7))
-              .map(name -> String.valueOf(name.get(1)))
-              .toList();
-    } catch (CertificateException e) {
-      throw ErrorCode.INVALID_ARGUMENT.exception("the certificate's names cannot be read", e);
+      return HexFormat.ofDelimiter(":")
+          .withUpperCase()
+          .formatHex(MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
     }
   }
 

@@ -1,22 +1,20 @@
 package dev.trivet.installer.restore;
 
 import com.google.protobuf.ByteString;
-import dev.trivet.docker.model.Service;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.Deployment;
 import dev.trivet.installer.deployment.Image;
-import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.SecretReader;
 import dev.trivet.installer.deployment.Secrets;
+import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.proto.definitions.RecoveryFile;
 import dev.trivet.proto.definitions.SavedSwarm;
-import java.util.ArrayList;
+import dev.trivet.proto.definitions.StoredCommand;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -24,9 +22,6 @@ import java.util.TreeSet;
  */
 public final class RecoverySecrets {
   private static final String CLUSTER_SECRET_FILE = "trivet-secret";
-
-  /** A new cluster gives the backup service its own. */
-  private static final Set<String> LOGIN_OPTIONS = Set.of("user", "password-file", "cacert");
 
   private final SwarmSession session;
   private final Deployment deployment;
@@ -37,31 +32,15 @@ public final class RecoverySecrets {
     this.deployment = Deployment.require(session);
   }
 
-  /** Throws CHECK_FAILED unless {@code trivet swarm backup} has set up its service. */
-  public RecoveryFile.Builder collect() {
-    Service backups = session.swarm().findService(RepositoryServices.Kind.BACKUP.serviceName());
-    if (backups == null) {
-      throw ErrorCode.CHECK_FAILED.exception("'trivet swarm backup' has scheduled no backups");
-    }
-    RecoveryFile.Builder file = RecoveryFile.newBuilder();
-    Map<String, String> secretsByOption = new TreeMap<>();
-    for (String word : backups.container().arguments()) {
-      String option = word.startsWith("--") ? word.substring(2).split("=", 2)[0] : "";
-      if (LOGIN_OPTIONS.contains(option)) {
-        continue;
-      }
-      if (backups.secret(option).isEmpty()) {
-        file.addBackupCommand(word);
-      } else {
-        secretsByOption.put(option, backups.secret(option));
-      }
-    }
+  /** The recovery file for these schedules, of which there must be one. */
+  public RecoveryFile.Builder collect(SwarmSchedules schedules) {
+    StoredCommand backups = schedules.forService();
+    RecoveryFile.Builder file =
+        RecoveryFile.newBuilder()
+            .addAllBackupCommand(backups.getArgumentsList())
+            .putAllBackupFiles(backups.getFilesMap());
     String ca = Secrets.current(Secrets.CA_KEY, deployment.secrets());
-    List<String> own = new ArrayList<>(secretsByOption.values());
-    own.addAll(List.of(clusterSecretName(), ca));
-    Map<String, ByteString> contents = read(own);
-    secretsByOption.forEach((option, name) ->
-        file.putBackupFiles(option, contents.getOrDefault(name, ByteString.EMPTY).toStringUtf8()));
+    Map<String, ByteString> contents = read(List.of(clusterSecretName(), ca));
     return file.setClusterSecret(contents.getOrDefault(clusterSecretName(), ByteString.EMPTY))
         .setCa(contents.getOrDefault(ca, ByteString.EMPTY).toStringUtf8());
   }

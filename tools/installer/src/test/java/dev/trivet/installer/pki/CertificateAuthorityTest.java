@@ -3,6 +3,7 @@ package dev.trivet.installer.pki;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.trivet.pem.PemFiles;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateFactory;
 import java.security.cert.PKIXParameters;
@@ -32,7 +33,7 @@ final class CertificateAuthorityTest {
     trust.setRevocationEnabled(false);
     CertPathValidator.getInstance("PKIX")
         .validate(CertificateFactory.getInstance("X.509").generateCertPath(List.of(node)), trust);
-    assertThat(Pem.names(node)).containsExactly("10.0.0.1", "*.s3.example.com");
+    assertThat(PemFiles.names(node)).containsExactly("10.0.0.1", "*.s3.example.com");
     assertThat(node.getExtendedKeyUsage())
         .containsExactly("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
     assertThat(node.getBasicConstraints()).as("not a CA").isEqualTo(-1);
