@@ -211,7 +211,7 @@ final class ConsoleServicesIT {
 
     user.click("Backups and scrub");
     user.click("Back up now…");
-    assertThat(user.valueOf("On a manager")).contains("trivet-backups");
+    assertThat(user.valueOf("On a manager")).isEqualTo("trivet swarm backup --now");
     user.checksLayout("backup-now");
     user.submit("Done");
   }

@@ -149,6 +149,36 @@ final class ConsoleUser {
         part);
   }
 
+  /** Lets the page's requests whose body has this text fail, until {@link #releaseRequests}. */
+  void failRequests(String part) {
+    driver.executeScript(
+        """
+        const [part] = arguments;
+        const { fetch } = window;
+        window.release = () => (window.fetch = fetch);
+        window.fetch = (url, options) =>
+          options?.body?.includes(part) ? Promise.reject(new TypeError()) : fetch(url, options);
+        """,
+        part);
+  }
+
+  /** Gives the page this JSON for a call, until {@link #releaseRequests}. */
+  void replaceResponses(String call, String json) {
+    driver.executeScript(
+        """
+        const [call, json] = arguments;
+        const { fetch } = window;
+        window.release = () => (window.fetch = fetch);
+        window.fetch = async (url, options) => url.endsWith(call) ? new Response(json) : fetch(url, options);
+        """,
+        call,
+        json);
+  }
+
+  void goBack() {
+    driver.navigate().back();
+  }
+
   void releaseRequests() {
     driver.executeScript("window.release()");
   }

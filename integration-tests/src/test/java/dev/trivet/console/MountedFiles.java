@@ -64,6 +64,17 @@ final class MountedFiles implements AutoCloseable {
     mutate(Operation.newBuilder().setWrite(Write.newBuilder().setInode(inode).addSlices(slice)));
   }
 
+  long privateFile(long parent, String name, int uid) {
+    MakeNode.Builder node =
+        MakeNode.newBuilder()
+            .setParent(parent)
+            .setName(ByteString.copyFromUtf8(name))
+            .setMode(0100600)
+            .setUid(uid)
+            .setGid(uid);
+    return mutate(Operation.newBuilder().setMakeNode(node));
+  }
+
   private long create(long parent, ByteString name, int mode) {
     MakeNode.Builder node = MakeNode.newBuilder().setParent(parent).setName(name).setMode(mode);
     return mutate(Operation.newBuilder().setMakeNode(node));

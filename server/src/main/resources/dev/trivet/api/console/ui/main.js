@@ -1,6 +1,6 @@
 import { h, render } from "preact";
 import { DialogHost } from "./components/dialog.js";
-import { Shell } from "./components/shell.js";
+import { mayOpen, Shell } from "./components/shell.js";
 import { Empty, Failure, Loading } from "./components/states.js";
 import { Toasts } from "./components/toasts.js";
 import { cluster, isLeaving, pollCluster } from "./lib/cluster.js";
@@ -20,7 +20,7 @@ import { OverviewPage } from "./pages/overview.js";
 import { RolesPage } from "./pages/roles.js";
 import { ServicesPage } from "./pages/services.js";
 import { confirmLogOut } from "./pages/uploads.js";
-import { UsersPage } from "./pages/users.js";
+import { changeOwnPassword, UsersPage } from "./pages/users.js";
 import { VolumePage } from "./pages/volume.js";
 import { VolumesPage } from "./pages/volumes.js";
 import { WebhooksPage } from "./pages/webhooks.js";
@@ -49,6 +49,10 @@ function NotFoundPage() {
   return h(Empty, { icon: "search", title: "There is no such page" });
 }
 
+function ClosedPage() {
+  return h(Empty, { icon: "lock", title: "Your roles do not allow this page" });
+}
+
 function App() {
   const { overview, error } = useStore(cluster);
   const { page, params } = useStore(route);
@@ -60,8 +64,15 @@ function App() {
     overview.status
       ? h(
           Shell,
-          { key: overview.user, section, overview, error, onLogOut: confirmLogOut },
-          h(Page, { params, overview, error }),
+          {
+            key: overview.user,
+            section,
+            overview,
+            error,
+            onLogOut: confirmLogOut,
+            onPassword: changeOwnPassword,
+          },
+          h(mayOpen(section, overview) ? Page : ClosedPage, { params, overview, error }),
         )
       : h(LoginPage, { verdict: overview.verdict }),
     h(DialogHost, { key: "dialog", isHidden: !overview.status }),

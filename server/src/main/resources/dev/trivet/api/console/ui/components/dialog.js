@@ -13,6 +13,8 @@ import { toast } from "./toasts.js";
 /** @type {Store<{id: number, title: string, content: import("preact").VNode} | null>} */
 const current = new Store(null);
 let lastId = 0;
+/** @type {(() => Promise<void>) | undefined} */
+let requireSameSubject;
 
 export function closeDialog() {
   document.querySelector("dialog")?.close(); // Returns the focus to where it was.
@@ -90,7 +92,25 @@ export function showResult(title, ...content) {
  * @param {FormSpec} spec
  */
 export function showForm(spec) {
-  show(spec.title, h(Form, spec));
+  const requireSame = requireSameSubject;
+  const submit = async (values, task) => {
+    await requireSame?.();
+    return spec.submit(values, task);
+  };
+  show(spec.title, h(Form, { ...spec, submit }));
+}
+
+/**
+ * Makes each form of this page fail if another volume or bucket has taken the name of the one that
+ * was shown when it was opened.
+ * @param {string | undefined} id of what is shown; undefined while it loads
+ * @param {() => Promise<void>} requireSame
+ */
+export function useSubject(id, requireSame) {
+  useLayoutEffect(() => {
+    requireSameSubject = id === undefined ? undefined : requireSame;
+    return () => (requireSameSubject = undefined);
+  }, [id]);
 }
 
 /** @param {FormSpec} props */

@@ -10,19 +10,28 @@ import { Offline, Verdict } from "./verdict.js";
 
 const SECTIONS = [
   { page: "", label: "Overview", icon: "overview" },
-  { page: "services", label: "Services", icon: "services", isForAdmins: true },
+  { page: "services", label: "Services", icon: "services", needs: "seesAllStatus" },
   { page: "volumes", label: "Volumes", icon: "volume" },
   { page: "buckets", label: "Buckets", icon: "bucket" },
   { page: "keys", label: "Keys", icon: "list" },
-  { page: "users", label: "Users", icon: "user", isForAdmins: true },
-  { page: "roles", label: "Roles", icon: "shield", isForAdmins: true },
+  { page: "users", label: "Users", icon: "user", needs: "isAdmin" },
+  { page: "roles", label: "Roles", icon: "shield", needs: "isAdmin" },
   { page: "access-keys", label: "Access keys", icon: "key" },
-  { page: "maintenance", label: "Backups and scrub", icon: "archive", isForAdmins: true },
-  { page: "webhooks", label: "Alerts and webhooks", icon: "bell", isForAdmins: true },
-  { page: "audit", label: "Audit log", icon: "history", isForAdmins: true },
+  { page: "maintenance", label: "Backups and scrub", icon: "archive", needs: "seesAllStatus" },
+  { page: "webhooks", label: "Alerts and webhooks", icon: "bell", needs: "seesAllStatus" },
+  { page: "audit", label: "Audit log", icon: "history", needs: "isAdmin" },
 ];
 
 const HEALTH = { OK: "Healthy", WARNING: "Needs attention", CRITICAL: "Failing" };
+
+/**
+ * @param {string | undefined} section the page of a navigation entry
+ * @param {import("../lib/api.js").Message} overview
+ */
+export function mayOpen(section, overview) {
+  const needs = SECTIONS.find(({ page }) => page === section)?.needs;
+  return !needs || overview[needs];
+}
 
 export function Brand() {
   return h("span", { class: "brand" }, h("img", { src: "icon.svg", alt: "" }), "Trivet");
@@ -34,9 +43,10 @@ export function Brand() {
  * @param {import("../lib/api.js").Message} props.overview
  * @param {Error} [props.error] of the latest poll
  * @param {() => void} props.onLogOut
+ * @param {() => void} props.onPassword
  * @param {import("preact").ComponentChildren} props.children
  */
-export function Shell({ section, overview, error, onLogOut, children }) {
+export function Shell({ section, overview, error, onLogOut, onPassword, children }) {
   const main = useRef();
   useEffect(() => {
     // As after loading a page, the keyboard and screen readers continue with the new content.
@@ -64,14 +74,14 @@ export function Shell({ section, overview, error, onLogOut, children }) {
       h(
         "nav",
         { "aria-label": "Main" },
-        SECTIONS.filter(({ isForAdmins }) => overview.isAdmin || !isForAdmins).map(link),
+        SECTIONS.filter(({ page }) => mayOpen(page, overview)).map(link),
       ),
       h(
         "a",
         { class: `health ${level.toLowerCase()}`, href: href("") },
         error ? "Not connected" : HEALTH[level],
       ),
-      h(Account, { user: overview.user, onLogOut }),
+      h(Account, { user: overview.user, onLogOut, onPassword }),
     ),
     h(
       "main",
@@ -81,7 +91,7 @@ export function Shell({ section, overview, error, onLogOut, children }) {
           ? h(Offline, { clusterStatus: overview.status })
           : h(Verdict, {
               ...overview.verdict,
-              hasLink: overview.isAdmin && section !== "maintenance",
+              hasLink: overview.seesAllStatus && section !== "maintenance",
             })),
       isStandby(overview.status.standby) &&
         h(
@@ -93,7 +103,7 @@ export function Shell({ section, overview, error, onLogOut, children }) {
             h(Time, { millis: overview.status.standby.takenMillis }),
             ". ",
           ],
-          overview.isAdmin &&
+          overview.seesAllStatus &&
             section !== "maintenance" &&
             h("a", { href: href("maintenance") }, "See the details"),
         ),
@@ -102,13 +112,14 @@ export function Shell({ section, overview, error, onLogOut, children }) {
   );
 }
 
-/** @param {{user: string, onLogOut: () => void}} props */
-function Account({ user, onLogOut }) {
+/** @param {{user: string, onLogOut: () => void, onPassword: () => void}} props */
+function Account({ user, onLogOut, onPassword }) {
   return h(
     "div",
     { class: "account" },
     h("span", { class: "muted" }, user ? h(Name, { text: user }) : "Authentication is off"),
     h(IconButton, { label: "Switch between light and dark", icon: "theme", onClick: toggleTheme }),
+    user && h(IconButton, { label: "Your password", icon: "lock", onClick: onPassword }),
     user && h(IconButton, { label: "Log out", icon: "logout", onClick: onLogOut }),
   );
 }

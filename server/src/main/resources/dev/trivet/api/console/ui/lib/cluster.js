@@ -1,6 +1,7 @@
 // The state of the cluster and of the login, which every page shares.
 import { post } from "./api.js";
 import { refresh } from "./load.js";
+import { forgetHistory } from "./router.js";
 import { Store } from "./store.js";
 
 const POLL_MILLIS = 2_000;
@@ -33,7 +34,7 @@ let lastAnswerMillis = Date.now();
 /** Only loading the page again is sure to forget everything. */
 function leave() {
   isLeaving.set(true);
-  history.replaceState(null, "", location.pathname);
+  forgetHistory();
   location.reload();
 }
 

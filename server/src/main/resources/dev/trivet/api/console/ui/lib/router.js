@@ -9,8 +9,26 @@ function parse() {
   return { page, params: Object.fromEntries(new URLSearchParams(query)) };
 }
 
-export const route = new Store(parse());
-addEventListener("hashchange", () => route.set(parse()));
+/** Changes when the tab's user leaves. Each entry of its history has the value of its time. */
+const VISIT = "trivet-visit";
+const visit = sessionStorage.getItem(VISIT) ?? "0";
+
+/** The address of an entry that a former user has made is replaced, because it has names. */
+function enter() {
+  const isFormer = history.state !== null && history.state !== visit;
+  history.replaceState(visit, "", isFormer ? location.pathname : location.href);
+  return parse();
+}
+
+export const route = new Store(enter());
+
+addEventListener("hashchange", () => route.set(enter()));
+
+/** Call it before the page is loaded again for another user. */
+export function forgetHistory() {
+  sessionStorage.setItem(VISIT, String(Number(visit) + 1));
+  history.replaceState(null, "", location.pathname);
+}
 
 /**
  * The address of a page. Empty parameters are left out.

@@ -15,12 +15,14 @@ import { CopyField } from "../components/field.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { call } from "../lib/api.js";
+import { relativeTime } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { replaceParams } from "../lib/router.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
 
-const DAY_MILLIS = 86_400_000;
+const HOUR_MILLIS = 3_600_000;
+const DAY_MILLIS = 24 * HOUR_MILLIS;
 const LIFETIMES = [
   ["0", "Never"],
   ["30", "After 30 days"],
@@ -36,6 +38,24 @@ function scopeOf({ readOnly, bucket, bucketPrefix }) {
 
 /** @param {string} millis */
 const timeOrNever = (millis) => (Number(millis) ? h(Time, { millis }) : h(Muted, null, "Never"));
+
+/**
+ * The nodes record a use once an hour, so the last one may be that much later.
+ * @param {Message} key
+ * @param {string} nowMillis by the cluster's clock
+ */
+function lastUse({ lastUsedMillis }, nowMillis) {
+  if (!Number(lastUsedMillis)) {
+    return h(Muted, null, "Not seen");
+  }
+  const hours = Math.ceil((nowMillis - lastUsedMillis) / HOUR_MILLIS);
+  if (hours <= 1) {
+    return "Within the last hour";
+  }
+  return hours <= 24
+    ? `${hours - 2} to ${hours} hours ago`
+    : `About ${relativeTime(lastUsedMillis)}`;
+}
 
 /** @param {Message} overview */
 const columnsFor = ({ isAuthEnabled, isAdmin, status: current }) => [
@@ -59,18 +79,15 @@ const columnsFor = ({ isAuthEnabled, isAdmin, status: current }) => [
       state === "WRONG_SECRET" && h(Badge, { tone: "critical" }, "Does not work on this node"),
       h("div", { class: "muted" }, h(Name, { text: description })),
       h("div", { class: "muted phone-only" }, h(Name, { text: scopeOf(scope) })),
+      h("div", { class: "muted phone-only" }, "Expires: ", timeOrNever(expiresMillis)),
+      h("div", { class: "muted phone-only" }, "Last used: ", lastUse(scope, current.clockMillis)),
     ],
   },
   { title: "User", cell: ({ user }) => h(Name, { text: user }) },
   { title: "Scope", kind: "optional", cell: (key) => h(Name, { text: scopeOf(key) }) },
   { title: "Created", kind: "optional", cell: (key) => h(Time, { millis: key.createdMillis }) },
   { title: "Expires", kind: "optional", cell: (key) => timeOrNever(key.expiresMillis) },
-  {
-    title: "Last used",
-    kind: "optional",
-    cell: ({ lastUsedMillis: millis }) =>
-      Number(millis) ? h(Time, { millis }) : h(Muted, null, "Not seen"),
-  },
+  { title: "Last used", kind: "optional", cell: (key) => lastUse(key, current.clockMillis) },
   actionsColumn(({ accessKeyId, isUnconfirmed }) => [
     isUnconfirmed &&
       isAuthEnabled &&

@@ -35,8 +35,12 @@ const ACTIONS = {
   "Volumes/CreateVolumeWithRoot": "Create volume",
 };
 
-/** @param {string} action such as Volumes/DeleteVolume, or etcd's Auth/UserAdd */
-function describe(action) {
+/** @param {{action: string, details: string}} entry with an action such as Volumes/DeleteVolume */
+function describe({ action, details }) {
+  if (action === "Objects/Delete" && / version_id="/.test(details)) {
+    // Deleting a delete marker restores its object, and the request does not say which it is.
+    return "Delete version, or restore object";
+  }
   const method = action
     .replace(/^Webhooks\/([A-Z][a-z]+)$/, "$1Webhook")
     .replace(/.*\//, "")
@@ -55,7 +59,7 @@ const COLUMNS = [
   {
     title: "Action",
     cell: ({ audit: { action, result, details } }) => [
-      h("span", null, describe(action)),
+      h("span", null, describe({ action, details })),
       result !== "OK" && h(Badge, { tone: "critical" }, result),
       h(
         "div",
@@ -83,7 +87,7 @@ export function AuditPage({ params: { filter } }) {
     [],
     POLL_MILLIS,
   );
-  const textOf = ({ audit }) => [describe(audit.action), ...Object.values(audit)].join(" ");
+  const textOf = ({ audit }) => [describe(audit), ...Object.values(audit)].join(" ");
   return [
     h(PageHeader, {
       title: "Audit log",

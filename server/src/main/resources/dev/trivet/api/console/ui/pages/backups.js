@@ -53,12 +53,13 @@ function contentsOf({ volumes, buckets, keys, users }) {
   ];
 }
 
-function showBackupCommands() {
+/** @param {string} name of the schedule; empty if there is only one */
+function showBackupCommands(name) {
   showResult("Back up now", [
     h("p", { class: "muted" }, "The nodes do not have the repository's keys, so run a command."),
     h(Command, {
       label: "On a manager, if trivet swarm backup is set up",
-      text: "docker service update --force trivet-backups",
+      text: `trivet swarm backup --now${name && ` --name ${name}`}`,
     }),
     h(Command, {
       label: "Anywhere else",
@@ -67,16 +68,20 @@ function showBackupCommands() {
   ]);
 }
 
-/** @param {Message} props a BackupStatus */
-export function LastBackup({ last, lastSuccess, running }) {
+/** @param {Message} props a BackupStatus, and its name if there are several */
+export function LastBackup({ name, last, lastSuccess, running }) {
   return h(
     Card,
     {
-      title: "Last backup",
+      title: name ? `Last backup of ${name}` : "Last backup",
       tools:
         running > 0
           ? h(Badge, { tone: "accent" }, `${plural(running, "backup")} running`)
-          : h(Button, { label: "Back up now…", icon: "archive", onClick: showBackupCommands }),
+          : h(Button, {
+              label: "Back up now…",
+              icon: "archive",
+              onClick: () => showBackupCommands(name),
+            }),
     },
     last?.error &&
       h(
@@ -100,7 +105,7 @@ export function LastBackup({ last, lastSuccess, running }) {
         })
       : h(Empty, {
           icon: "archive",
-          title: `This cluster has no ${last?.error ? "complete " : ""}backup`,
+          title: `This ${name ? "schedule" : "cluster"} has no ${last?.error ? "complete " : ""}backup`,
           text: [
             "Run ",
             h("code", null, "trivet backup create"),
@@ -110,14 +115,14 @@ export function LastBackup({ last, lastSuccess, running }) {
   );
 }
 
-/** @param {Message} props a BackupStatus */
-export function BackupSchedule({ schedule, verification }) {
+/** @param {Message} props as for LastBackup */
+export function BackupSchedule({ name, schedule, verification }) {
   const every = (millis) => (millis > 0 ? `Every ${duration(millis / 1000)}` : "Not scheduled");
   const repository = schedule?.location || verification?.location;
   return h(
     Card,
     {
-      title: "Schedule and verification",
+      title: `Schedule and verification${name && ` of ${name}`}`,
       tools: !schedule && h(Muted, null, "To set a schedule, run trivet swarm backup"),
     },
     verification?.error &&
@@ -234,7 +239,19 @@ function Restore({ backup }) {
         "p",
         { class: "muted" },
         "On a swarm, this puts it back under its services instead: ",
-        h("code", null, shellLine(["trivet", "swarm", "restore", section.name, "--backup", id])),
+        h(
+          "code",
+          null,
+          shellLine([
+            "trivet",
+            "swarm",
+            "restore",
+            section.name,
+            "--backup",
+            id,
+            ...(backup.scheduleName ? ["--schedule", backup.scheduleName] : []),
+          ]),
+        ),
       ),
   ];
 }

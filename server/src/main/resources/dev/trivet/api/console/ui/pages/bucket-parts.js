@@ -1,6 +1,7 @@
 // What the pages of a bucket share.
 import { h } from "preact";
 import { Badge, Meter, Muted } from "../components/basics.js";
+import { useSubject } from "../components/dialog.js";
 import { call } from "../lib/api.js";
 import { size } from "../lib/format.js";
 import { useLoad } from "../lib/load.js";
@@ -12,8 +13,23 @@ import { href } from "../lib/router.js";
  * Loads the BucketDetails of console_buckets.proto.
  * @param {string} bucket
  */
-export const useBucket = (bucket) =>
-  useLoad(() => call("BucketSettings/GetBucket", { bucket }), [bucket]);
+export function useBucket(bucket) {
+  const loaded = useLoad(() => call("BucketSettings/GetBucket", { bucket }), [bucket]);
+  const shown = loaded.data?.bucket;
+  useSubject(shown && `${shown.name} ${shown.createdMillis}`, () => requireSameBucket(shown));
+  return loaded;
+}
+
+/**
+ * A bucket has no id, so the time of its creation stands for one.
+ * @param {import("../lib/api.js").Message} shown
+ */
+export async function requireSameBucket({ name, createdMillis }) {
+  const { bucket } = await call("BucketSettings/GetBucket", { bucket: name });
+  if (bucket.createdMillis !== createdMillis) {
+    throw new Error(`Another bucket has taken the name ${name}.`);
+  }
+}
 
 /**
  * What counts against the quota.

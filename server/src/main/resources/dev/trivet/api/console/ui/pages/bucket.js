@@ -13,6 +13,7 @@ import {
 import { downloads } from "../components/download.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table, useSort } from "../components/table.js";
+import { toastError } from "../components/toasts.js";
 import { call } from "../lib/api.js";
 import { count, plural, size } from "../lib/format.js";
 import { PAGE_SIZE, useLoad, useLocalPages, usePages } from "../lib/load.js";
@@ -51,9 +52,9 @@ export function BucketPage({ params, overview }) {
     mayWrite &&
       mayRestore(row) &&
       h(IconButton, {
-        label: `Restore ${row.name}`,
+        label: row.isDeleted ? `Restore ${row.name}` : `Restore what was deleted in ${row.name}`,
         icon: "undo",
-        onClick: () => restoreEntries(bucket, [row]),
+        onClick: () => restoreEntries(bucket, [row]).catch(toastError),
       }),
     mayWrite &&
       h(IconButton, {
@@ -155,7 +156,8 @@ export function BucketPage({ params, overview }) {
                   h(Button, {
                     label: "Restore selected",
                     icon: "undo",
-                    onClick: () => restoreEntries(bucket, selected.filter(mayRestore)),
+                    onClick: () =>
+                      restoreEntries(bucket, selected.filter(mayRestore)).catch(toastError),
                   }),
                 h(Button, {
                   label: "Delete selected",
@@ -240,7 +242,7 @@ async function listEntries({ bucket, folder, filter, withDeleted }, limit, after
     folders.push(...page.commonPrefixes.map((key) => ({ key, name: nameOf(key), isFolder: true })));
     objects.push(
       ...page.objects
-        .filter((each) => (withDeleted ? each.isLatest : !isOwnMarker(each)))
+        .filter((each) => !isOwnMarker(each) && (!withDeleted || each.isLatest))
         .map(({ key, manifest: { sizeBytes, modifiedMillis, version, isDeleteMarker } }) => ({
           key,
           name: nameOf(key),
@@ -250,5 +252,21 @@ async function listEntries({ bucket, folder, filter, withDeleted }, limit, after
     );
     next = page.more ? page.nextKey : undefined;
   } while (next && folders.length + objects.length < limit && ++calls < MAX_CALLS_PER_LISTING);
-  return { rows: [...folders, ...objects], next };
+  const marked = withDeleted ? await markDeleted(bucket, folders) : folders;
+  return { rows: [...marked, ...objects], next };
+}
+
+/**
+ * A folder is deleted if a listing of the current objects lacks it.
+ * @param {string} bucket
+ * @param {Message[]} folders of one parent, in the order of a listing
+ */
+async function markDeleted(bucket, folders) {
+  const isDeleted = async ({ key }) => {
+    const { objects, more } = await call("Objects/ListObjects", { bucket, prefix: key, limit: 1 });
+    return objects.length === 0 && !more;
+  };
+  // One call for each, so a long sorted list has the mark only for its first names.
+  const marks = await Promise.all(folders.slice(0, PAGE_SIZE).map(isDeleted));
+  return folders.map((folder, index) => ({ ...folder, isDeleted: marks[index] }));
 }

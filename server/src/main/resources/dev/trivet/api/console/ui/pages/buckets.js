@@ -19,7 +19,7 @@ import { count } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
 import { importBuckets } from "./bucket-import.js";
-import { BucketBadges, BucketUsage, storedBytes } from "./bucket-parts.js";
+import { BucketBadges, BucketUsage, requireSameBucket, storedBytes } from "./bucket-parts.js";
 
 const nameOf = ({ name }) => name;
 
@@ -51,7 +51,7 @@ const COLUMNS = [
     sortBy: ({ createdMillis }) => Number(createdMillis),
     cell: (bucket) => h(Time, { millis: bucket.createdMillis }),
   },
-  actionsColumn(({ name, isReadOnly }) => [
+  actionsColumn(({ name, createdMillis, isReadOnly }) => [
     h(IconButton, {
       label: `Settings of ${name}`,
       icon: "settings",
@@ -61,20 +61,17 @@ const COLUMNS = [
       h(IconButton, {
         label: `Delete ${name}`,
         icon: "trash",
-        onClick: () => deleteBuckets([name]),
+        onClick: () => deleteBuckets([{ name, createdMillis }]),
       }),
   ]),
 ];
 
 const SELECTABLE = {
   nameOf,
+  idOf: ({ name, createdMillis }) => `${name} ${createdMillis}`,
   allows: ({ isReadOnly }) => !isReadOnly,
   actions: (selected) =>
-    h(Button, {
-      label: "Delete selected",
-      icon: "trash",
-      onClick: () => deleteBuckets(selected.map(nameOf)),
-    }),
+    h(Button, { label: "Delete selected", icon: "trash", onClick: () => deleteBuckets(selected) }),
 };
 
 /** @param {{params: import("../lib/router.js").Params, overview: import("../lib/api.js").Message}} props */
@@ -140,8 +137,9 @@ function createBucket() {
   });
 }
 
-/** @param {string[]} names */
-function deleteBuckets(names) {
+/** @param {import("../lib/api.js").Message[]} buckets */
+function deleteBuckets(buckets) {
+  const names = buckets.map(nameOf);
   const subject = nameOrCount(names, "bucket");
   showForm({
     title: `Delete ${subject}?`,
@@ -149,8 +147,12 @@ function deleteBuckets(names) {
     items: names.length > 1 ? names : undefined,
     confirmName: subject,
     action: "Delete",
-    submit: submitEach({ items: names, verb: "Deleted", noun: "bucket" }, (bucket) =>
-      call("Blobs/DeleteBucket", { bucket }),
+    submit: submitEach(
+      { items: buckets, verb: "Deleted", noun: "bucket", nameOf },
+      async (bucket) => {
+        await requireSameBucket(bucket);
+        await call("Blobs/DeleteBucket", { bucket: bucket.name });
+      },
     ),
   });
 }

@@ -157,7 +157,15 @@ function Versions({ volume, names, name, mayWrite }) {
   const columns = [
     {
       title: "Last seen in",
-      cell: ({ snapshot }) => (snapshot ? h(Name, { text: snapshot }) : "The volume"),
+      cell: ({ snapshot, attributes }) => [
+        snapshot ? h(Name, { text: snapshot }) : "The volume",
+        h(
+          "div",
+          { class: "muted phone-only" },
+          h(Time, { millis: attributes.modifyTimeNanos / 1e6 }),
+          `, ${size(attributes.sizeBytes)}`,
+        ),
+      ],
     },
     {
       title: "Size",
@@ -189,8 +197,13 @@ function Versions({ volume, names, name, mayWrite }) {
       "With the versions in backups",
       "history",
       `${volume}:${directoryOf(names)}${typed(name)}`,
-      "--repo",
-      "REPOSITORY",
+      "--schedule",
+      "default",
+    ),
+    h(
+      "p",
+      { class: "muted" },
+      "That is for a swarm's manager. Elsewhere, give --repo and --repo-key-file instead of --schedule.",
     ),
   ];
 }
@@ -242,13 +255,15 @@ function showCopyBack(source, names, name) {
       "If the volume is shared or not mounted",
       "cp",
       "-r",
+      "--same-owner",
       from,
       `${source.split("@")[0]}:${directory}`,
     ),
     command(
-      "Otherwise, on the server that has it mounted",
+      "Otherwise, as root on the server that has it mounted",
       "cp",
       "-r",
+      "--same-owner",
       from,
       `MOUNTPOINT${directory}`,
     ),

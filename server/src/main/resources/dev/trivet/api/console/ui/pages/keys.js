@@ -202,7 +202,7 @@ async function openKey(key, mayWrite) {
     fields: [{ name: "value", label, type: "textarea", value: shown }],
     action: "Save",
     async submit(values) {
-      const value = isText ? encode(values.value) : values.value.replace(/\s/g, "");
+      const value = isText ? encode(values.value) : parseBase64(values.value);
       const requestPut = { key, value, ignoreLease: current.modRevision !== "0" };
       if (await ifUnchanged(current, { requestPut })) {
         return `Saved ${display(key)}.`;
@@ -217,6 +217,17 @@ async function openKey(key, mayWrite) {
       );
     },
   });
+}
+
+/** @param {string} text */
+function parseBase64(text) {
+  try {
+    return btoa(atob(text.replace(/\s/g, "")));
+  } catch {
+    throw new Error(
+      "The value is not base64, which has only letters, digits, + and /, and = at its end.",
+    );
+  }
 }
 
 /** @param {{key: string, modRevision: string}} row */

@@ -52,22 +52,31 @@ const MEMBER_COLUMNS = [
 export function MaintenancePage({ overview }) {
   const isDamaged = overview.verdict.findings.some(isDamage);
   const { backup, standby } = overview.status;
-  const backups = [h(LastBackup, backup ?? {}), h(BackupSchedule, backup ?? {}), h(BackupHistory)];
+  const further = backup?.further ?? [];
+  const schedules = [backup ?? {}, ...further].map((each) => ({
+    ...each,
+    name: further.length > 0 ? each.scheduleName || "default" : "",
+  }));
+  const backups = [
+    schedules.map((each) => [h(LastBackup, each), h(BackupSchedule, each)]),
+    h(BackupHistory),
+  ];
+  const { isAdmin } = overview;
   return [
     h(PageHeader, {
       title: "Backups and scrub",
       note: "Protection against what replication does not cover.",
     }),
     // The verdict links here for the list of what is lost, so that comes first.
-    isDamaged && h(Scrub, { isDamaged }),
-    standby && h(Standby, { standby }),
+    isDamaged && h(Scrub, { isDamaged, isAdmin }),
+    standby && h(Standby, { standby, isAdmin }),
     (backup || !isStandby(standby)) && backups,
-    !isDamaged && h(Scrub),
+    !isDamaged && h(Scrub, { isAdmin }),
   ];
 }
 
-/** @param {{isDamaged?: boolean}} props whether the verdict knows of damage */
-function Scrub({ isDamaged }) {
+/** @param {{isDamaged?: boolean, isAdmin: boolean}} props isDamaged if the verdict knows of damage */
+function Scrub({ isDamaged, isAdmin }) {
   const loaded = useLoad(() => call("Scrub/GetScrub"), [], POLL_MILLIS);
   const findings = useLocalPages({ data: loaded.data && findingsOf(loaded.data) });
   function content({ verdict, members }) {
@@ -91,6 +100,7 @@ function Scrub({ isDamaged }) {
       {
         title: "Scrub",
         tools:
+          isAdmin &&
           loaded.data &&
           h(Button, { label: "Start scrub", onClick: startScrub, disabled: isRunning }),
       },

@@ -3,6 +3,7 @@ import { Batch, nameOrCount } from "../components/batch.js";
 import { showForm } from "../components/dialog.js";
 import { toastError } from "../components/toasts.js";
 import { ApiError, call, upload } from "../lib/api.js";
+import { plural, utcTime } from "../lib/format.js";
 import { navigate } from "../lib/router.js";
 
 /** @typedef {import("../lib/api.js").Message} Message */
@@ -11,6 +12,9 @@ import { navigate } from "../lib/router.js";
 
 /** Keeps a request small even if its keys are long and need escapes. */
 const DELETIONS_PER_CALL = 200;
+const MAX_COUNTING_CALLS = 25;
+const MAX_CHOICES = 10;
+const PAUSE_MILLIS = 1_000;
 
 const CONSEQUENCES = {
   UNVERSIONED: "This cannot be undone.",
@@ -134,19 +138,37 @@ export function deleteEntries(bucket, entries) {
  * @param {string} bucket
  * @param {Entry[]} entries
  */
-export function restoreEntries(bucket, entries) {
+export async function restoreEntries(bucket, entries) {
   const names = entries.map(({ name }) => name);
+  const { times, isComplete } = await deletionTimes(bucket, entries);
+  const amount = (number) => `${isComplete ? "" : "at least "}${plural(number, "object")}`;
+  // The objects of one deletion are close in time, so a pause is where an earlier one ends.
+  const choices = times
+    .map((millis, index) => [millis, index + 1])
+    .filter(([millis, number]) => millis - times[number] >= PAUSE_MILLIS)
+    .slice(0, MAX_CHOICES)
+    .map(([millis, number]) => [String(millis), `Since ${utcTime(millis)}: ${amount(number)}`]);
   showForm({
     title: `Restore ${nameOrCount(names, "item")}?`,
-    text: "Each deleted object comes back with its newest version, whenever it was deleted. Objects that exist stay as they are.",
+    text: `This finds ${amount(times.length)} to restore. Each comes back with its newest version. Objects that exist stay as they are.`,
     items: names.length > 1 ? names : undefined,
+    fields: [
+      choices.length > 0 && {
+        name: "since",
+        label: "Deleted when",
+        type: "select",
+        options: [...choices, ["0", `At any time: ${amount(times.length)}`]],
+        value: "0",
+        hint: "They were deleted at different times.",
+      },
+    ],
     action: "Restore",
-    async submit(_, task) {
+    async submit({ since = "0" }, task) {
       const batch = new Batch("Restored", "object", task);
       await batch.forEach(
         entries,
         ({ name }) => name,
-        (entry) => restoreListed(bucket, entry, batch),
+        (entry) => restoreListed(bucket, entry, Number(since), batch),
       );
       return batch.finish();
     },
@@ -154,24 +176,63 @@ export function restoreEntries(bucket, entries) {
 }
 
 /**
+ * When each object that can be restored was deleted, the latest first.
+ * @param {string} bucket
+ * @param {Entry[]} entries
+ */
+async function deletionTimes(bucket, entries) {
+  const times = [];
+  let calls = 0;
+  const limit = { mayContinue: () => ++calls < MAX_COUNTING_CALLS };
+  for (const entry of entries) {
+    for await (const page of deletedIn(bucket, entry, limit)) {
+      times.push(...page.map(({ millis }) => millis));
+    }
+  }
+  return { times: times.sort((a, b) => b - a), isComplete: calls < MAX_COUNTING_CALLS };
+}
+
+/**
+ * By page, the deleted objects that have a version, each with the delete markers above that.
+ * @param {string} bucket
+ * @param {Entry} entry
+ * @param {Pick<Batch, "mayContinue">} batch
+ * @returns {AsyncGenerator<{millis: number, markers: Deletion[]}[]>}
+ */
+async function* deletedIn(bucket, entry, batch) {
+  let deleted;
+  for await (const objects of pagesOf(bucket, entry, true, batch)) {
+    const page = [];
+    for (const { key, manifest, isLatest } of objects) {
+      if (isLatest) {
+        deleted = manifest.isDeleteMarker && {
+          millis: Number(manifest.modifiedMillis),
+          markers: [],
+        };
+      }
+      if (deleted && manifest.isDeleteMarker) {
+        deleted.markers.push({ key, versionId: versionIdOf(manifest) });
+      } else if (deleted) {
+        page.push(deleted);
+        deleted = undefined;
+      }
+    }
+    yield page;
+  }
+}
+
+/**
  * Removes the delete markers above each key's newest version.
  * @param {string} bucket
  * @param {Entry} entry
+ * @param {number} sinceMillis objects that were deleted earlier stay so
  * @param {Batch} batch
  */
-async function restoreListed(bucket, entry, batch) {
-  let markers = [];
-  for await (const objects of pagesOf(bucket, entry, true, batch)) {
-    const restorable = [];
-    for (const { key, manifest, isLatest } of objects) {
-      markers = isLatest ? [] : markers;
-      if (manifest.isDeleteMarker && (isLatest || markers.length > 0)) {
-        markers.push({ key, versionId: versionIdOf(manifest) });
-      } else if (markers.length > 0) {
-        restorable.push(markers);
-        markers = [];
-      }
-    }
+async function restoreListed(bucket, entry, sinceMillis, batch) {
+  for await (const page of deletedIn(bucket, entry, batch)) {
+    const restorable = page
+      .filter(({ millis }) => millis >= sinceMillis)
+      .map(({ markers }) => markers);
     // The newest marker goes last, and stands for its object in the counts.
     for (const [, ...older] of restorable.filter((each) => each.length > 1)) {
       await call("Objects/Delete", { bucket, objects: older });
@@ -211,7 +272,7 @@ async function deleteListed(bucket, entry, withVersions, batch) {
  * @param {string} bucket
  * @param {Entry} entry
  * @param {boolean} withVersions
- * @param {Batch} batch
+ * @param {Pick<Batch, "mayContinue">} batch
  * @returns {AsyncGenerator<Message[]>}
  */
 async function* pagesOf(bucket, { key: prefix, isFolder }, withVersions, batch) {

@@ -33,11 +33,11 @@ const EVENT_TONES = {
 };
 
 /** @param {{overview: Message, error?: Error}} props */
-export function OverviewPage({ overview: { status: current, capacity, isAdmin }, error }) {
+export function OverviewPage({ overview: { status: current, capacity, seesAllStatus }, error }) {
   useEffect(() => {
     document.title = "Overview · Trivet";
   }, []);
-  const canAsk = isAdmin && !error && current.verdict.hasQuorum;
+  const canAsk = seesAllStatus && !error && current.verdict.hasQuorum;
   const newestIndex = Math.max(...current.members.map((member) => member.appliedIndex));
   // A node that is back without its data is listed beside its former self.
   const isReplaced = (member) =>

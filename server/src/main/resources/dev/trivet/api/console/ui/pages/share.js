@@ -17,8 +17,19 @@ const BUCKET_KEYS_LEVEL = 10;
 const DESCRIPTION = /^Console link until (\S+Z) to /;
 /** A description has at most 256 bytes, and a character up to four. */
 const MAX_DESCRIBED_CHARS = 48;
+const [FNV_OFFSET, FNV_PRIME] = [0xcbf29ce484222325n, 0x100000001b3n];
 
-const described = (key) => [...visible(key)].slice(-MAX_DESCRIBED_CHARS).join("");
+/** Names exactly one key: by itself if it fits, and otherwise by its end and its FNV-1a hash. */
+function described(key) {
+  const shown = [...visible(key)];
+  if (shown.length <= MAX_DESCRIBED_CHARS && visible(key) === key) {
+    return key;
+  }
+  const hash = new TextEncoder()
+    .encode(key)
+    .reduce((sum, byte) => BigInt.asUintN(64, (sum ^ BigInt(byte)) * FNV_PRIME), FNV_OFFSET);
+  return `${shown.slice(-MAX_DESCRIBED_CHARS).join("")} #${hash.toString(16)}`;
+}
 
 /** NaN for a key that is no link's. */
 const expiryOf = ({ description }) => Date.parse(DESCRIPTION.exec(description)?.[1]);
@@ -65,7 +76,9 @@ export function shareObject(bucket, key, overview) {
       const { accessKeyId, secretAccessKey } = await call("AccessKeys/Create", {
         user,
         readOnly: true,
-        ...(current.featureLevel >= BUCKET_KEYS_LEVEL ? { bucket } : { bucketPrefix: bucket }),
+        ...(current.featureLevel >= BUCKET_KEYS_LEVEL
+          ? { bucket, lifetimeMillis: lifetimeSeconds * 1000 }
+          : { bucketPrefix: bucket }),
         description: `Console link until ${until} to ${described(key)}`,
       });
       const request = { accessKeyId, secretAccessKey, endpoint, bucket, key, lifetimeSeconds };

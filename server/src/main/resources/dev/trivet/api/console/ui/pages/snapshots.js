@@ -114,7 +114,7 @@ export function Snapshots({ volume: record, mayClone }) {
           h(Button, {
             label: "Take snapshot",
             icon: "camera",
-            onClick: () => createSnapshot([volume]),
+            onClick: () => createSnapshot([record]),
           }),
         ],
       ),

@@ -26,8 +26,8 @@ function promote({ takenMillis }) {
   });
 }
 
-/** @param {{standby: Message}} props a StandbyStatus */
-export function Standby({ standby }) {
+/** @param {{standby: Message, isAdmin: boolean}} props a StandbyStatus */
+export function Standby({ standby, isAdmin }) {
   const { backupId, pendingBackupId, follower } = standby;
   const held = [
     ["Backup", backupId ? h(Name, { text: backupId }) : "None"],
@@ -42,7 +42,7 @@ export function Standby({ standby }) {
     {
       title: "Standby",
       tools: backupId
-        ? h(Button, { label: "Promote…", onClick: () => promote(standby) })
+        ? isAdmin && h(Button, { label: "Promote…", onClick: () => promote(standby) })
         : h(Badge, { tone: "warning" }, "No data yet"),
     },
     follower?.error &&

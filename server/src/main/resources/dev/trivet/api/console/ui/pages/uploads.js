@@ -77,10 +77,7 @@ export function Uploads() {
       : h(Meter, { fraction, label: "Uploaded", isProgress: true });
   function retry(item) {
     const { target, file } = item;
-    confirmAndStart(target.bucket, [{ key: target.key, file }]).then(
-      () => remove(item),
-      toastError,
-    );
+    confirmAndStart(target.bucket, [{ key: target.key, file }]).catch(toastError);
   }
   const actions = (item) => [
     item.error &&
@@ -109,10 +106,14 @@ async function confirmAndStart(bucket, chosen) {
     unfinished().some(({ target }) => pathOf(target) === pathOf({ bucket, key }));
   const existing = [];
   for (const { key, file } of chosen) {
-    if (isQueued(key) || (await exists(bucket, key))) {
-      existing.push({ key, file });
-    } else {
-      enqueue({ bucket, key }, file);
+    try {
+      if (isQueued(key) || (await exists(bucket, key))) {
+        existing.push({ key, file });
+      } else {
+        enqueue({ bucket, key }, file);
+      }
+    } catch (error) {
+      add({ target: { bucket, key }, file, error });
     }
   }
   if (existing.length === 0) {
@@ -154,9 +155,20 @@ async function exists(bucket, key) {
  * @param {File} file
  */
 function enqueue(target, file) {
-  const item = { target, file, cancellation: new AbortController(), fraction: 0 };
-  uploads.set([...uploads.value, item]);
+  const item = add({ target, file });
   queue = queue.then(() => item.cancellation.signal.aborted || run(item));
+}
+
+/**
+ * Adds a row, in place of a failed one for the same object.
+ * @param {Pick<Upload, "target" | "file" | "error">} fields
+ * @returns {Upload}
+ */
+function add(fields) {
+  const item = { ...fields, cancellation: new AbortController(), fraction: 0 };
+  const isReplaced = ({ target, error }) => error && pathOf(target) === pathOf(item.target);
+  uploads.set([...uploads.value.filter((other) => !isReplaced(other)), item]);
+  return item;
 }
 
 /** @param {Upload} item */

@@ -13,14 +13,24 @@ import { showForm } from "../components/dialog.js";
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, Table } from "../components/table.js";
 import { toastError } from "../components/toasts.js";
-import { call } from "../lib/api.js";
+import { call, post } from "../lib/api.js";
 import { visible } from "../lib/bytes.js";
 import { cluster, endReason } from "../lib/cluster.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { replaceParams } from "../lib/router.js";
 
 /** These can be granted without having been created. */
-const BUILT_IN_ROLES = ["bucket-creator", "volume-creator", "unowned-storage", "root"];
+const BUILT_IN_ROLES = ["bucket-creator", "volume-creator", "unowned-storage", "viewer", "root"];
+
+const SWARM_USERS = ["root", "volumes", "trivet-backups", "trivet-standby"];
+
+const PRESENT_PASSWORD = {
+  name: "present",
+  label: "Present password",
+  type: "password",
+  required: true,
+  autocomplete: "current-password",
+};
 
 const PASSWORD_FIELDS = [
   {
@@ -129,14 +139,24 @@ function createUser() {
   });
 }
 
+export const changeOwnPassword = () => changePassword(cluster.value.overview.user);
+
 /** @param {string} user */
 function changePassword(user) {
   const me = cluster.value.overview.user;
   showForm({
     title: `Change the password of ${user}`,
-    fields: PASSWORD_FIELDS,
+    fields: [user === me && PRESENT_PASSWORD, ...PASSWORD_FIELDS],
+    warn: () =>
+      SWARM_USERS.includes(user)
+        ? `A swarm holds this password too, and would be locked out. There, run this instead: trivet swarm passwd ${user}`
+        : undefined,
     action: "Change",
     async submit(values) {
+      if (user === me) {
+        // For a browser that was left logged in.
+        await post("login", { name: user, password: values.present });
+      }
       await call("Auth/UserChangePassword", { name: user, password: passwordOf(values) });
       if (user === me) {
         endReason.set("You have changed your password. Log in with the new one.");

@@ -5,6 +5,7 @@ import { showForm, showResult } from "../components/dialog.js";
 import { Command } from "../components/field.js";
 import { quotaField, quotaWarning } from "../components/quota.js";
 import { call } from "../lib/api.js";
+import { cluster } from "../lib/cluster.js";
 import { parseSize, plural, size, utcTime } from "../lib/format.js";
 import { navigate, route } from "../lib/router.js";
 import { parseRoot, ROOT_FIELDS } from "./root-directory.js";
@@ -17,6 +18,26 @@ const FSYNC = "DURABILITY_FSYNC";
 const CLOSE = "DURABILITY_CLOSE";
 const STRICT = "SHARING_STRICT";
 const DELEGATED = "SHARING_DELEGATED";
+const UPDATE_BY_ID_LEVEL = 11;
+
+/** @param {Message} shown */
+export async function requireSameVolume({ name, id }) {
+  if ((await call("Volumes/GetVolume", { name })).volume.id !== id) {
+    throw new Error(`Another volume has taken the name ${name}.`);
+  }
+}
+
+/**
+ * @param {Message} volume as it was shown
+ * @param {Message} changes
+ */
+async function update({ name, id }, changes) {
+  const hasIds = cluster.value.overview.status.featureLevel >= UPDATE_BY_ID_LEVEL;
+  if (!hasIds) {
+    await requireSameVolume({ name, id });
+  }
+  await call("Volumes/UpdateVolume", { name, id: hasIds ? id : undefined, ...changes });
+}
 
 /** @param {{shared: boolean, sharing: string, durability: string}} settings */
 function settingsFields({ shared, sharing, durability }) {
@@ -83,21 +104,21 @@ export function createVolume() {
 }
 
 /** @param {Message} volume */
-export function resizeVolume({ name, quotaBytes }) {
+export function resizeVolume({ name, id, quotaBytes }) {
   showForm({
     title: `Resize ${name}`,
     fields: [quotaField(quotaBytes)],
     warn: ({ quota }) => quotaWarning(quota),
     action: "Resize",
     async submit({ quota }) {
-      await call("Volumes/UpdateVolume", { name, quotaBytes: parseSize(quota) });
+      await update({ name, id }, { quotaBytes: parseSize(quota) });
       return `Resized ${name}.`;
     },
   });
 }
 
 /** @param {Message} volume */
-export function configureVolume({ name, shared, sharing, durability, holders }) {
+export function configureVolume({ name, id, shared, sharing, durability, holders }) {
   const before = {
     shared,
     sharing: sharing === DELEGATED ? DELEGATED : STRICT,
@@ -117,7 +138,7 @@ export function configureVolume({ name, shared, sharing, durability, holders }) 
       };
       const changes = Object.entries(after).filter(([field, value]) => value !== before[field]);
       if (changes.length > 0) {
-        await call("Volumes/UpdateVolume", { name, ...Object.fromEntries(changes) });
+        await update({ name, id }, Object.fromEntries(changes));
         return `Saved the settings of ${name}.`;
       }
     },
@@ -125,7 +146,7 @@ export function configureVolume({ name, shared, sharing, durability, holders }) 
 }
 
 /** @param {Message} volume */
-export function changeOwner({ name, owner }) {
+export function changeOwner({ name, id, owner }) {
   showForm({
     title: `Owner of ${name}`,
     text: "Containers can use the volumes of the driver's user, which is volumes on a swarm.",
@@ -136,7 +157,7 @@ export function changeOwner({ name, owner }) {
         : "Without an owner, the volume driver and every user with the role unowned-storage may use it.",
     action: "Save",
     async submit(values) {
-      await call("Volumes/UpdateVolume", { name, owner: values.owner.trim() });
+      await update({ name, id }, { owner: values.owner.trim() });
       return `Changed the owner of ${name}.`;
     },
   });
@@ -169,9 +190,8 @@ export function scheduleSnapshots(volumes) {
     action: "Save",
     async submit(values, task) {
       const snapshotSchedule = parseSchedule(values);
-      const spec = { items: names, verb: "Saved the schedule of", noun: "volume" };
-      const update = (name) => call("Volumes/UpdateVolume", { name, snapshotSchedule });
-      return submitEach(spec, update)(values, task);
+      const spec = { items: volumes, verb: "Saved the schedule of", noun: "volume", nameOf };
+      return submitEach(spec, (volume) => update(volume, { snapshotSchedule }))(values, task);
     },
   });
 }
@@ -227,6 +247,7 @@ export function undeleteVolumes(trashed) {
   showForm({
     title: `Undelete ${nameOrCount(trashed.map(nameOf), "volume")}?`,
     text: "Each gets its old name. To choose another, undelete it on its own.",
+    items: trashed.map(describe),
     action: "Undelete",
     submit: submitEach(
       { items: trashed, verb: "Undeleted", noun: "volume", nameOf },
@@ -236,9 +257,11 @@ export function undeleteVolumes(trashed) {
 }
 
 /** @param {Message} trashed */
-export function undeleteVolume({ name, id }) {
+export function undeleteVolume(trashed) {
+  const { name, id } = trashed;
   showForm({
     title: `Undelete ${name}`,
+    items: [describe(trashed)],
     fields: [{ ...NAME_FIELD, value: name }],
     action: "Undelete",
     async submit(values) {
@@ -268,8 +291,9 @@ export function purgeVolumes(trashed) {
   });
 }
 
-/** @param {string[]} volumes */
-export function createSnapshot(volumes) {
+/** @param {Message[]} shown */
+export function createSnapshot(shown) {
+  const volumes = shown.map(nameOf);
   const subject = nameOrCount(volumes, "volume");
   const timestamp = new Date().toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-");
   showForm({
@@ -278,6 +302,7 @@ export function createSnapshot(volumes) {
     fields: [{ ...NAME_FIELD, value: `manual-${timestamp}` }],
     action: "Take snapshot",
     async submit({ name }) {
+      await Promise.all(shown.map(requireSameVolume));
       await call("VolumeSnapshots/Create", { volumes, name: name.trim() });
       return `Took the snapshot ${name.trim()} of ${subject}.`;
     },

@@ -2,6 +2,7 @@
 import { h } from "preact";
 import { Badge, Button, Card, Facts, Muted, Name, PageHeader, Time } from "../components/basics.js";
 import { ActivityCharts } from "../components/chart.js";
+import { useSubject } from "../components/dialog.js";
 import { whenLoaded } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { call } from "../lib/api.js";
@@ -15,6 +16,7 @@ import {
   cloneVolume,
   configureVolume,
   deleteVolumes,
+  requireSameVolume,
   resizeVolume,
   showStackLines,
 } from "./volume-actions.js";
@@ -28,10 +30,11 @@ const MOUNTS_PER_PAGE = 10;
 export function VolumePage({ params: { name = "" }, overview }) {
   const loaded = useLoad(async () => (await call("Volumes/GetVolume", { name })).volume, [name]);
   const backups = useLoad(
-    async () => overview.isAdmin && (await call("Backups/ListHistory")).backups,
-    [overview.isAdmin],
+    async () => overview.seesAllStatus && (await call("Backups/ListHistory")).backups,
+    [overview.seesAllStatus],
   );
   const volume = loaded.data;
+  useSubject(volume?.id, () => requireSameVolume(volume));
   return [
     h(
       PageHeader,
@@ -89,18 +92,28 @@ export function VolumePage({ params: { name = "" }, overview }) {
  * @param {Message} volume
  * @param {Message[]} backups BackupRecords, newest first
  */
-function lastBackup({ name, createdMillis }, backups) {
-  const last = backups.find(({ isIncomplete, takenMillis, sections, volumes }) => {
-    const listed = sections.filter(({ kind }) => kind === "VOLUME");
-    const mayHave = listed.length < volumes || listed.some((each) => each.name === name);
-    return !isIncomplete && mayHave && Number(takenMillis) >= Number(createdMillis);
-  });
-  return last ? h(Time, { millis: last.takenMillis }) : h(Muted, null, "None");
+function lastBackup({ id, name, createdMillis, skipsBackups }, backups) {
+  const listedIn = ({ sections }) => sections.filter(({ kind }) => kind === "VOLUME");
+  const has = (backup) => listedIn(backup).some(({ volumeId }) => volumeId === id);
+  const mayHave = (backup) =>
+    !skipsBackups &&
+    listedIn(backup).length < backup.volumes &&
+    !listedIn(backup).some((each) => each.name === name);
+  const last = backups
+    .filter((backup) => !backup.isIncomplete && Number(backup.takenMillis) >= Number(createdMillis))
+    .find((backup) => has(backup) || mayHave(backup));
+  if (!last) {
+    return h(Muted, null, skipsBackups ? "None, backups leave it out" : "None");
+  }
+  const time = h(Time, { millis: last.takenMillis });
+  return has(last)
+    ? time
+    : ["Perhaps ", time, h(Muted, null, " (its record lists only the largest volumes)")];
 }
 
 /**
  * @param {Message} volume
- * @param {Message[]} [backups] only root has them
+ * @param {Message[]} [backups] only root and viewers have them
  */
 function factsOf(volume, backups) {
   const mode = volume.sharing === "SHARING_DELEGATED" ? "Delegated" : "Strict";

@@ -15,7 +15,7 @@ import {
 import { NO_MATCH } from "../components/states.js";
 import { actionsColumn, RowButton, Table, useSort } from "../components/table.js";
 import { call, recentActivity } from "../lib/api.js";
-import { compact, size } from "../lib/format.js";
+import { compact, size, utcTime } from "../lib/format.js";
 import { useLoad, useLocalPages } from "../lib/load.js";
 import { href, replaceParams } from "../lib/router.js";
 import { UsersSummary, usersText } from "./mounts.js";
@@ -44,18 +44,22 @@ const SELECTABLE = {
   idOf,
   allows,
   actions: (selected) => [
-    h(Button, {
-      label: "Take snapshot",
-      icon: "camera",
-      onClick: () => createSnapshot(selected.map(nameOf)),
-    }),
+    h(Button, { label: "Take snapshot", icon: "camera", onClick: () => createSnapshot(selected) }),
     h(Button, { label: "Schedule", icon: "history", onClick: () => scheduleSnapshots(selected) }),
     h(Button, { label: "Delete selected", icon: "trash", onClick: () => deleteVolumes(selected) }),
   ],
 };
 
 const TRASH_COLUMNS = [
-  { title: "Name", sortBy: nameOf, cell: ({ name }) => h(Entry, { text: name, icon: "volume" }) },
+  {
+    title: "Name",
+    sortBy: nameOf,
+    // Several can have one name.
+    cell: ({ name, removedMillis }) => [
+      h(Entry, { text: name, icon: "volume" }),
+      h("div", { class: "muted" }, `Deleted ${utcTime(removedMillis)}`),
+    ],
+  },
   {
     title: "Size",
     kind: "number",

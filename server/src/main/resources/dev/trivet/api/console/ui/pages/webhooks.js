@@ -106,19 +106,20 @@ const SECTIONS = [
 
 const loadWebhooks = async () => (await call("Webhooks/List")).webhooks;
 
-export function WebhooksPage() {
+/** @param {{overview: import("../lib/api.js").Message}} props */
+export function WebhooksPage({ overview: { isAdmin } }) {
   const loaded = useLoad(loadWebhooks, [], REFRESH_MILLIS);
   return [
     h(PageHeader, {
       title: "Alerts and webhooks",
       note: "URLs that the cluster calls. They often hold secrets, so only their hosts are shown.",
     }),
-    SECTIONS.map((section) => h(Section, { section, loaded })),
+    SECTIONS.map((section) => h(Section, { section, loaded, isAdmin })),
   ];
 }
 
-/** @param {{section: (typeof SECTIONS)[0], loaded: import("../lib/load.js").Loaded<Webhook[]>}} props */
-function Section({ section, loaded }) {
+/** @param {{section: (typeof SECTIONS)[0], loaded: import("../lib/load.js").Loaded<Webhook[]>, isAdmin: boolean}} props */
+function Section({ section, loaded, isAdmin }) {
   const data = loaded.data?.filter(({ settings }) => section.types.includes(settings.type));
   const columns = [
     {
@@ -137,30 +138,35 @@ function Section({ section, loaded }) {
         h("div", { class: "muted mono" }, h(Name, { text: arn })),
       ],
     },
-    { title: "State", cell: stateOf },
-    actionsColumn((webhook) => [
-      h(IconButton, { label: `Test ${webhook.name}`, icon: "send", onClick: () => test(webhook) }),
-      h(IconButton, {
-        label: `Edit ${webhook.name}`,
-        icon: "edit",
-        onClick: () => edit(section, webhook),
-      }),
-      h(IconButton, {
-        label: `Remove ${webhook.name}`,
-        icon: "trash",
-        onClick: () => remove(webhook),
-      }),
-    ]),
+    { title: "State", cell: (webhook) => stateOf(webhook, isAdmin) },
+    actionsColumn(
+      (webhook) =>
+        isAdmin && [
+          h(IconButton, {
+            label: `Test ${webhook.name}`,
+            icon: "send",
+            onClick: () => test(webhook),
+          }),
+          h(IconButton, {
+            label: `Edit ${webhook.name}`,
+            icon: "edit",
+            onClick: () => edit(section, webhook),
+          }),
+          h(IconButton, {
+            label: `Remove ${webhook.name}`,
+            icon: "trash",
+            onClick: () => remove(webhook),
+          }),
+        ],
+    ),
   ];
   return h(
     Card,
     {
       title: section.title,
-      tools: h(Button, {
-        label: `Add ${section.noun}`,
-        icon: "plus",
-        onClick: () => edit(section),
-      }),
+      tools:
+        isAdmin &&
+        h(Button, { label: `Add ${section.noun}`, icon: "plus", onClick: () => edit(section) }),
     },
     h(
       "div",
@@ -170,8 +176,11 @@ function Section({ section, loaded }) {
   );
 }
 
-/** @param {Webhook} webhook */
-function stateOf(webhook) {
+/**
+ * @param {Webhook} webhook
+ * @param {boolean} isAdmin
+ */
+function stateOf(webhook, isAdmin) {
   const { error, failingSinceMillis, queuedEvents, droppedEvents, isConfirmed } = webhook;
   const [tone, state] = error
     ? ["critical", "Failing"]
@@ -195,12 +204,15 @@ function stateOf(webhook) {
         h(Time, { millis: failingSinceMillis }),
         `: ${error}.`,
       ),
-    h(
-      "div",
-      { class: "webhook-state" },
-      error && queuedEvents > 0 && h(Button, { label: "Skip event", onClick: () => skip(webhook) }),
-      droppedEvents > 0 && h(Button, { label: "Dismiss", onClick: () => dismiss(webhook) }),
-    ),
+    isAdmin &&
+      h(
+        "div",
+        { class: "webhook-state" },
+        error &&
+          queuedEvents > 0 &&
+          h(Button, { label: "Skip event", onClick: () => skip(webhook) }),
+        droppedEvents > 0 && h(Button, { label: "Dismiss", onClick: () => dismiss(webhook) }),
+      ),
   ];
 }
 
