@@ -70,7 +70,8 @@ final class ConsoleFactsIT {
 
     user.open("files?name=owned");
     user.click("Versions of key");
-    assertThat(runShown("With the versions", "--schedule default", repository)).contains("owned:/key");
+    assertThat(runShown("With the versions", "--schedule default", repository))
+        .contains("owned:/key");
     user.submit("Done");
     user.click("Change files…");
     runShown("Delete from it", "NAME", "key");

@@ -1,7 +1,6 @@
 package dev.trivet.docker.model;
 
 import dev.trivet.docker.http.Json;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -99,12 +98,6 @@ public record ServiceEditor(Json json) {
     if (json.has("Labels", name)) {
       json.at("Labels").remove(name);
     }
-  }
-
-  /** Makes swarm replace the tasks although nothing else has changed. */
-  public void forceUpdate() {
-    // Any other number does.
-    json.child("TaskTemplate").put("ForceUpdate", new SecureRandom().nextInt(1, Integer.MAX_VALUE));
   }
 
   public void setReplicas(long replicas) {

@@ -50,7 +50,10 @@ public final class ManagerLogin {
               s3.getOrDefault(key, ""));
     }
     SwarmSchedules schedules = SwarmSchedules.read(session);
-    if (!schedules.byName().isEmpty()) {
+    if (schedules.byName().isEmpty()) {
+      // An uninstallation leaves the secrets of the service.
+      noteRepositories(session, deployment.secrets());
+    } else {
       var _ = writeRepositories(session, schedules, deployment.secrets());
     }
     return settings;
@@ -63,11 +66,14 @@ public final class ManagerLogin {
    */
   public static Path writeRepositories(
       SwarmSession session, SwarmSchedules schedules, Set<String> secrets) {
-    Path directory = session.options().clientDirectory();
-    Path variables = ScheduledRepository.writeAll(schedules, directory);
-    new ClientConfiguration(directory)
-        .noteFetched(RepositoryServices.Kind.BACKUP.serviceName() + ".", secrets);
+    Path variables = ScheduledRepository.writeAll(schedules, session.options().clientDirectory());
+    noteRepositories(session, secrets);
     return variables;
+  }
+
+  private static void noteRepositories(SwarmSession session, Set<String> secrets) {
+    new ClientConfiguration(session.options().clientDirectory())
+        .noteFetched(RepositoryServices.Kind.BACKUP.serviceName() + ".", secrets);
   }
 
   static Path writeLogin(

@@ -33,6 +33,12 @@ public final class RepositoryServices {
   private static final String ON_MANAGER = "node.role==manager";
   private static final String LABEL = "dev.trivet.repository-service";
   private static final String ENDPOINTS = "TRIVET_ENDPOINTS";
+
+  /**
+   * Unlike a forced update, a new value tells the new task from the old ones. Commands ignore it.
+   */
+  private static final String RESTART = "TRIVET_STACK_RESTART";
+
   private static final long BACKUP_MEMORY_BYTES = 256L << 20;
   private static final long STANDBY_MEMORY_BYTES = 512L << 20;
 
@@ -186,7 +192,9 @@ public final class RepositoryServices {
   public void restart(Kind kind) {
     changes.accept(
         "restart the service " + kind.serviceName,
-        () -> swarm.update(kind.serviceName, ServiceEditor::forceUpdate));
+        () ->
+            swarm.update(
+                kind.serviceName, service -> service.setVariable(RESTART, Secrets.randomText())));
   }
 
   public void useEndpoints(String endpoints) {

@@ -95,6 +95,17 @@ final class RepositoryServicesTest {
   }
 
   @Test
+  void aRestartChangesTheContainerSoThatItsOldTasksAreNotTakenForFailures() {
+    deploy("--every=1h");
+    Service before = service();
+
+    services.restart(Kind.BACKUP);
+
+    assertThat(service().container()).isNotEqualTo(before.container());
+    assertThat(service().container().arguments()).isEqualTo(before.container().arguments());
+  }
+
+  @Test
   void anOperatorsServiceOfTheSameNameIsNeverChanged() {
     var _ = session.swarm().create(Json.parse(NODE).at("Spec").put("Name", "trivet-backups"));
     Map<String, Json> before = Map.copyOf(manager.objects);
