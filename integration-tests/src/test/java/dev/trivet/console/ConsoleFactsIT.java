@@ -279,7 +279,7 @@ final class ConsoleFactsIT {
     user.sees("No heartbeat");
     assertThat(user.texts("main button")).isEmpty();
     user.open("users");
-    user.sees("Your roles do not allow this page");
+    user.sees("You do not have permission to see this");
 
     user.click("Your password");
     user.fill("Present password", "wrong");
@@ -290,7 +290,7 @@ final class ConsoleFactsIT {
     user.fill("Present password", SecureCluster.PASSWORD);
     user.submit("Change");
     user.sees("You have changed your password");
-    user.logInUntil("deputy", "chosen", "Your roles do not allow this page");
+    user.logInUntil("deputy", "chosen", "You do not have permission to see this");
   }
 
   private String lastBackup() {

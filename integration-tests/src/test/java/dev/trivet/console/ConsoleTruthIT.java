@@ -140,6 +140,7 @@ final class ConsoleTruthIT {
     user.check("Select logs/");
     user.checksLayout("restore-folder");
     user.click("Restore selected");
+    user.sees("This finds 229 objects");
     user.submit("Restore");
 
     user.sees("Restored 229 objects.");

@@ -50,7 +50,7 @@ function NotFoundPage() {
 }
 
 function ClosedPage() {
-  return h(Empty, { icon: "lock", title: "Your roles do not allow this page" });
+  return h(Empty, { icon: "lock", title: "You do not have permission to see this" });
 }
 
 function App() {
