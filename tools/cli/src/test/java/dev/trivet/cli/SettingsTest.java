@@ -72,9 +72,9 @@ final class SettingsTest {
 
   @Test
   void anArgumentFileInAnotherEncodingIsRejected() throws IOException {
-    Path file = Files.writeString(write(""), "--data données", StandardCharsets.ISO_8859_1);
+    Path file = Files.writeString(write(""), "données", StandardCharsets.ISO_8859_1);
 
-    assertThat(use.run(Map.of(), "serve", "@" + file)).isEqualTo(2);
+    assertThat(use.run(Map.of(), "get", "@" + file)).isEqualTo(2);
     assertThat(use.errors().getFirst()).contains("not UTF-8");
   }
 
