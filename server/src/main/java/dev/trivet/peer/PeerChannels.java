@@ -4,17 +4,24 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.peer.frames.MessageStream;
 import dev.trivet.peer.frames.PeerConnections;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollSocketChannel;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,9 +29,6 @@ import java.util.concurrent.TimeUnit;
 
 /** One channel to each other member, created on first use and cached. Thread-safe. */
 public final class PeerChannels implements PeerNetwork, AutoCloseable {
-  /** The largest message between nodes: a command or an extent frame, plus overhead. */
-  static final int MAX_MESSAGE_BYTES = 16 << 20;
-
   /** HTTP/2 writes up to the high mark at once. The default would cut an extent's frame in four. */
   private static final WriteBufferWaterMark WRITE_BUFFER =
       new WriteBufferWaterMark(256 << 10, 512 << 10);
@@ -41,8 +45,10 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
 
-  @GuardedBy("this") private final Map<Place, PeerConnections> framed = new HashMap<>();
+  @GuardedBy("this")
+  private final Map<Place, PeerConnections> framed = new HashMap<>();
 
+  private final Context.CancellableContext lifetime = Context.ROOT.withCancellation();
   private boolean isSelfVoter;
   private boolean isSelfMember;
   private boolean isClosed;
@@ -120,22 +126,34 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   @Override
   public synchronized Channel channel(Member member) {
     return ClientInterceptors.intercept(
-        managed(member), new Handshake.Introduction(clusterId, self, member));
+        managed(member), new Handshake.Introduction(clusterId, self, member), new Framing(member));
+  }
+
+  /** Takes the {@link FramedCalls} off the channel to a member. */
+  private final class Framing implements ClientInterceptor {
+    private final Member member;
+
+    Framing(Member member) {
+      this.member = member;
+    }
+
+    @Override
+    public <Q, A> ClientCall<Q, A> interceptCall(
+        MethodDescriptor<Q, A> method, CallOptions options, Channel grpc) {
+      if (!FramedCalls.carries(method)) {
+        return grpc.newCall(method, options);
+      }
+      Duration timeout = Duration.ofMillis(CONNECT_MILLIS);
+      return new FramedCall<>(
+          method, options, new FramedCall.Route(connections(member), grpc, timeout, lifetime));
+    }
   }
 
   @Override
   public synchronized PeerConnections frames(Member member) {
     // The channel's keepalive detects a dead host, for which each upload would otherwise wait.
     boolean isDown = managed(member).getState(true) == ConnectivityState.TRANSIENT_FAILURE;
-    Certificates certificates = trust.certificates();
-    PeerConnections connections =
-        framed.computeIfAbsent(
-            Place.of(member),
-            place ->
-                new PeerConnections(
-                    place.address(),
-                    certificates == null ? null : TlsContexts.ofPeerChannel(certificates),
-                    FramedHandshake.hello(trust.secret(), clusterId, self, member)));
+    PeerConnections connections = connections(member);
     if (isDown) {
       connections.closeIdle();
       throw ErrorCode.UNREACHABLE.exception("failed to connect to " + member.peerAddress());
@@ -143,7 +161,19 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
     return connections;
   }
 
-  @GuardedBy("this") private ManagedChannel managed(Member member) {
+  private synchronized PeerConnections connections(Member member) {
+    Certificates certificates = trust.certificates();
+    return framed.computeIfAbsent(
+        Place.of(member),
+        place ->
+            new PeerConnections(
+                place.address(),
+                certificates == null ? null : TlsContexts.ofPeerChannel(certificates),
+                FramedHandshake.hello(trust.secret(), clusterId, self, member)));
+  }
+
+  @GuardedBy("this")
+  private ManagedChannel managed(Member member) {
     if (isClosed) {
       throw new IllegalStateException("the channels are closed");
     }
@@ -160,6 +190,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
+    lifetime.cancel(null);
     open.values().forEach(ManagedChannel::shutdownNow);
     open.clear();
     framed.values().forEach(PeerConnections::close);
@@ -190,7 +221,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(4, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)
-        .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+        .maxInboundMessageSize(MessageStream.MAX_MESSAGE_BYTES)
         .build();
   }
 }

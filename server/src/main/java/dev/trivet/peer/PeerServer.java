@@ -3,6 +3,7 @@ package dev.trivet.peer;
 import com.google.common.util.concurrent.MoreExecutors;
 import dev.trivet.peer.frames.FrameConnections;
 import dev.trivet.peer.frames.FrameService;
+import dev.trivet.peer.frames.MessageStream;
 import dev.trivet.peer.tls.Certificates;
 import dev.trivet.peer.tls.TlsContexts;
 import dev.trivet.proto.peer.LeasesGrpc;
@@ -14,6 +15,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -21,6 +23,7 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -28,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,9 +110,13 @@ public final class PeerServer implements AutoCloseable {
     if (framed == null) {
       builder = grpcOnly(address, trust.certificates());
     } else {
+      Map<String, ServerMethodDefinition<?, ?>> streams = framedMethods(guarded);
       frames =
           FrameConnections.ofPeers(
-              new FramedHandshake(trust.secret(), doorkeeper, framed.connections()));
+              new FramedHandshake(
+                  trust.secret(),
+                  doorkeeper,
+                  () -> new CallOpening(streams, framed.connections().get())));
       builder = NettyServerBuilder.forAddress(address, framed.negotiation().apply(frames, trust));
     }
     builder
@@ -122,7 +130,7 @@ public final class PeerServer implements AutoCloseable {
         .callExecutor(new CallThreads(calls))
         .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
         .intercept(new Handshake.Gatekeeper(trust.secret()))
-        .maxInboundMessageSize(PeerChannels.MAX_MESSAGE_BYTES)
+        .maxInboundMessageSize(MessageStream.MAX_MESSAGE_BYTES)
         .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
         .keepAliveTime(10, TimeUnit.SECONDS)
         .keepAliveTimeout(4, TimeUnit.SECONDS)
@@ -139,6 +147,16 @@ public final class PeerServer implements AutoCloseable {
       calls.shutdown();
       throw e;
     }
+  }
+
+  private static Map<String, ServerMethodDefinition<?, ?>> framedMethods(
+      List<BindableService> services) {
+    return services.stream()
+        .flatMap(service -> service.bindService().getMethods().stream())
+        .filter(method -> FramedCalls.carries(method.getMethodDescriptor()))
+        .collect(
+            Collectors.toUnmodifiableMap(
+                method -> method.getMethodDescriptor().getFullMethodName(), method -> method));
   }
 
   private static NettyServerBuilder grpcOnly(

@@ -85,7 +85,7 @@ final class DetachedSocket implements Transport, AutoCloseable {
     } while (ready <= 0);
   }
 
-  /** A descriptor with which another thread can end {@link #awaitInput}. */
+  /** A descriptor with which another thread can end a wait. */
   static FileDescriptor newEvent() {
     int descriptor = Libc.call("eventfd", 0, EVENT_FLAGS);
     if (descriptor < 0) {
@@ -94,11 +94,9 @@ final class DetachedSocket implements Transport, AutoCloseable {
     return new FileDescriptor(descriptor);
   }
 
-  /**
-   * Waits until this socket or an event is readable. Returns whether the socket is, or has failed.
-   */
-  boolean awaitInput(FileDescriptor event, long timeoutNanos) {
-    pollFd.set(ValueLayout.JAVA_SHORT, Integer.BYTES, READABLE);
+  /** Waits for this socket or an event. Returns whether the socket is ready, or has failed. */
+  boolean await(short wanted, FileDescriptor event, long timeoutNanos) {
+    pollFd.set(ValueLayout.JAVA_SHORT, Integer.BYTES, wanted);
     pollFd.set(ValueLayout.JAVA_INT, Long.BYTES, event.intValue());
     pollFd.set(ValueLayout.JAVA_SHORT, Long.BYTES + Integer.BYTES, READABLE);
     int millis = Math.clamp(Math.ceilDiv(timeoutNanos, 1_000_000), 0, Integer.MAX_VALUE);

@@ -4,6 +4,7 @@ import io.grpc.Attributes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,11 @@ public interface FrameService {
 
     /** What takes over the connection after the response to the last request; null if nothing. */
     default @Nullable StreamHandler successor() {
+      return null;
+    }
+
+    /** The same for a stream of messages, which ends when the handler returns. */
+    default @Nullable Consumer<MessageStream> messageHandler() {
       return null;
     }
 

@@ -25,6 +25,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +40,7 @@ public final class PeerConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
   private static final int INPUT_BYTES = 8 << 10;
   private static final int OUTPUT_BYTES = 32 << 10;
+  private static final int KEEPALIVE_SECONDS = 5;
 
   private final String address;
   private final SocketChannel socket;
@@ -144,6 +146,30 @@ public final class PeerConnection implements AutoCloseable {
       throw Frames.decodeError(payload);
     }
     return payload;
+  }
+
+  /** Continues after an accepted {@link MessageStream#OPEN}. Close the stream before this. */
+  public MessageStream toStream() throws IOException {
+    // An idle stream would not notice that the other host is gone.
+    socket
+        .setOption(StandardSocketOptions.SO_KEEPALIVE, true)
+        .setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEPALIVE_SECONDS)
+        .setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, 1);
+    SelectionKey key = socket.register(selector, SelectionKey.OP_READ);
+    return new MessageStream(transport, reader, writer, new Selected(key));
+  }
+
+  private record Selected(SelectionKey key) implements MessageStream.Readiness {
+    @Override
+    public void awaitReady(boolean hasOutput) throws IOException {
+      key.interestOps(SelectionKey.OP_READ | (hasOutput ? SelectionKey.OP_WRITE : 0));
+      key.selector().select(_ -> {});
+    }
+
+    @Override
+    public void wakeUp() {
+      key.selector().wakeup();
+    }
   }
 
   /** Makes the running call and all later ones fail. Thread-safe, and does not block. */

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -60,12 +61,8 @@ final class ServedConnection implements FrameService.Buffers {
     try {
       writer.add(Frames.OK, UTF_8.encode(identity));
       flush();
-      FrameService.StreamHandler successor;
-      while ((successor = requests.successor()) == null) {
+      while (!handsOver(requests)) {
         serveOne(requests);
-      }
-      try (SocketStream stream = new SocketStream(socket, transport, reader, writer)) {
-        successor.serve(stream);
       }
     } catch (TrivetException e) {
       writer.add(Frames.ERROR, Frames.encodeError(e));
@@ -74,6 +71,24 @@ final class ServedConnection implements FrameService.Buffers {
       releaseBuffers();
       requests.close();
     }
+  }
+
+  /** If the last request has made the connection a stream, serves that until it ends. */
+  private boolean handsOver(FrameService.Requests requests) throws IOException {
+    FrameService.StreamHandler ofFrames = requests.successor();
+    Consumer<MessageStream> ofMessages = requests.messageHandler();
+    if (ofFrames == null && ofMessages == null) {
+      return false;
+    }
+    try (SocketStream frames = new SocketStream(socket, transport, reader, writer);
+        MessageStream messages = new MessageStream(transport, reader, writer, frames)) {
+      if (ofFrames != null) {
+        ofFrames.serve(frames);
+      } else if (ofMessages != null) {
+        ofMessages.accept(messages);
+      }
+    }
+    return true;
   }
 
   private void serveOne(FrameService.Requests requests) throws IOException {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link FrameStream} on a detached socket. It takes only frames that fit its reader. */
-final class SocketStream implements FrameStream, AutoCloseable {
+final class SocketStream implements FrameStream, MessageStream.Readiness, AutoCloseable {
   private static final long FLUSH_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final DetachedSocket socket;
@@ -25,11 +25,14 @@ final class SocketStream implements FrameStream, AutoCloseable {
   private final FileDescriptor wakeUps = DetachedSocket.newEvent();
 
   /** Whether the event's counter is not zero. */
-  @GuardedBy("this") private boolean isWoken;
+  @GuardedBy("this")
+  private boolean isWoken;
 
-  @GuardedBy("this") private boolean isClosed;
+  @GuardedBy("this")
+  private boolean isClosed;
 
-  @GuardedBy("this") private final ByteBuffer counter;
+  @GuardedBy("this")
+  private final ByteBuffer counter;
 
   /** Saves a system call that would find no input. */
   private boolean isReadable;
@@ -74,7 +77,17 @@ final class SocketStream implements FrameStream, AutoCloseable {
 
   @Override
   public void await(long timeoutNanos) {
-    isReadable = socket.awaitInput(wakeUps, timeoutNanos);
+    await(DetachedSocket.READABLE, timeoutNanos);
+  }
+
+  @Override
+  public void awaitReady(boolean hasOutput) {
+    int output = hasOutput ? DetachedSocket.WRITABLE : 0;
+    await((short) (DetachedSocket.READABLE | output), Long.MAX_VALUE);
+  }
+
+  private void await(short events, long timeoutNanos) {
+    isReadable = socket.await(events, wakeUps, timeoutNanos);
     synchronized (this) {
       if (isWoken) {
         isWoken = false;

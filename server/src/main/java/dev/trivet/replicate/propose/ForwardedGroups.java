@@ -1,5 +1,6 @@
 package dev.trivet.replicate.propose;
 
+import dev.trivet.peer.NetworkLoops;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.peer.ProposeRequest;
 import dev.trivet.proto.peer.ProposeResponse;
@@ -25,8 +26,13 @@ public final class ForwardedGroups implements StreamObserver<ProposeRequest> {
     }
   }
 
+  /** On the thread that builds the entries, the batch's commands go into the same one. */
   @Override
   public void onNext(ProposeRequest request) {
+    NetworkLoops.one().execute(() -> propose(request));
+  }
+
+  private void propose(ProposeRequest request) {
     var _ =
         ForwardedGroup.propose(
             request.getCommandsList(),

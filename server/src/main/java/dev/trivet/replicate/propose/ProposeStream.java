@@ -1,6 +1,5 @@
 package dev.trivet.replicate.propose;
 
-import com.google.common.util.concurrent.MoreExecutors;
 import dev.trivet.peer.Member;
 import dev.trivet.peer.NetworkLoops;
 import dev.trivet.peer.PeerNetwork;
@@ -59,8 +58,8 @@ final class ProposeStream {
   }
 
   private PeersGrpc.PeersStub stub() {
-    // Response handlers never block.
-    return PeersGrpc.newStub(peers.channel(leader)).withExecutor(MoreExecutors.directExecutor());
+    // Response handlers never block, and most of them respond to a client of that loop.
+    return PeersGrpc.newStub(peers.channel(leader)).withExecutor(NetworkLoops.one());
   }
 
   private synchronized void ended(Open stream) {

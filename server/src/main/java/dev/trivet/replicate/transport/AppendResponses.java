@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * responds once their entries are on disk. The first rejected request ends the stream, and the
  * leader falls back to one request at a time.
  *
- * <p>Requests normally run on the event loop. One that may block runs on another thread, and so do
- * those that arrive meanwhile; the leader's window bounds their number.
+ * <p>Requests normally run on the thread that reads them. One that may block runs on another
+ * thread, and so do those that arrive meanwhile; the leader's window bounds their number.
  */
 final class AppendResponses implements StreamObserver<AppendFrame> {
   /** Ratis, behind the guard that delays responses until the term and vote are durable. */
@@ -41,13 +41,13 @@ final class AppendResponses implements StreamObserver<AppendFrame> {
   private final Runnable onEnd;
   private final StreamResponses<AppendFrame> streamResponses;
 
-  /** Complete once Ratis has every request so far. Confined to the stream's event loop. */
+  /** Complete once Ratis has every request so far. Confined to the reading thread. */
   private CompletableFuture<Void> handedOver = CompletableFuture.completedFuture(null);
 
   /**
    * @param blocking runs the requests that may block
    * @param isAwaited whether a reader on this node waits for the next commit
-   * @param onRequest called on the event loop for each request
+   * @param onRequest called on the reading thread for each request
    * @param onEnd called when the stream ends
    */
   AppendResponses(

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's stream of AppendEntries requests to one follower over the peer port. Responses
- * arrive on an event loop, and nothing blocks. Thread-safe, except that only one thread at a time
- * may call {@link #send}.
+ * arrive on the stream's own thread, and nothing blocks. Thread-safe, except that only one thread
+ * at a time may call {@link #send}.
  */
 final class AppendStream {
   /** Receives a follower's responses. */

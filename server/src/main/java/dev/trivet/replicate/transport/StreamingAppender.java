@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Ratis's own appender threads wake up for each entry, each commit and each response. While a
  * follower keeps up, this one writes to an {@link AppendStream} directly and handles responses on
- * the event loop. {@link CommitIndexNotifier} decides when to send the commit index.
+ * the thread that reads them. {@link CommitIndexNotifier} decides when to send the commit index.
  *
  * <p>A follower that is new, lagging, inconsistent or unresponsive gets one request at a time from
  * {@link CatchUpAppender}, and snapshots from {@link SnapshotDelivery}, both on this appender's

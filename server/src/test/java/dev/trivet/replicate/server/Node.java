@@ -1,13 +1,13 @@
 package dev.trivet.replicate.server;
 
 import dev.trivet.peer.Member;
+import dev.trivet.peer.NoFrames;
 import dev.trivet.peer.PeerChannels;
 import dev.trivet.peer.PeerNetwork;
 import dev.trivet.peer.PeerServer;
 import dev.trivet.peer.PeerTrust;
 import dev.trivet.replicate.AppliedListener;
 import dev.trivet.replicate.PendingJoins;
-import dev.trivet.replicate.RaftCallGuard;
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaObservers;
 import dev.trivet.replicate.ReplicaTimings;
@@ -39,6 +39,7 @@ public final class Node implements AutoCloseable {
   public final ReentrantLock applying = new ReentrantLock();
 
   public final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
+  final GrpcMessages grpc = new GrpcMessages();
   final PendingJoins pendingJoins = new PendingJoins();
   public final Member self;
   private final PeerChannels channels;
@@ -121,7 +122,7 @@ public final class Node implements AutoCloseable {
                 bindHost,
                 PeerTrust.NONE,
                 0,
-                RaftCallGuard.NONE),
+                grpc),
             new StateMachine(store, _ -> false),
             between.apply(channels),
             pendingJoins,
@@ -137,8 +138,9 @@ public final class Node implements AutoCloseable {
         PeerTrust.NONE,
         CLUSTER,
         self,
-        List.of(replica.peerService()),
-        List.of());
+        List.of(grpc.incoming(replica.peerService())),
+        List.of(),
+        NoFrames.BUT_STREAMS);
   }
 
   /** Ratis's side of the replica. */
