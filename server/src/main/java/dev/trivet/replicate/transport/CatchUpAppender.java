@@ -157,14 +157,13 @@ abstract class CatchUpAppender extends LogAppenderBase {
       return false;
     }
     if (reply.getResult() == AppendResult.SUCCESS) {
-      getLeaderState().onFollowerCommitIndex(follower, reply.getFollowerCommit());
+      var _ = follower.updateCommitIndex(reply.getFollowerCommit());
       // In this order, so that no thread sees the match index pass the next one.
       follower.updateNextIndex(reply.getMatchIndex() + 1);
       if (follower.updateMatchIndex(reply.getMatchIndex())) {
         getLeaderState().onFollowerSuccessAppendEntries(follower);
       }
     }
-    getLeaderState().onAppendEntriesReply(this, reply);
     return true;
   }
 }

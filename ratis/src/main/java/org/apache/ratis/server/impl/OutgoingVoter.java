@@ -35,7 +35,7 @@ final class OutgoingVoter {
   @Replaces("LeaderStateImpl#checkAndUpdateConfiguration")
   static void stepDownAsLearner(LeaderStateImpl leader) {
     onCommitted(leader);
-    RaftServerImpl server = server(leader);
+    RaftServerImpl server = Leaders.server(leader);
     if (server.getState().isConfCommitted()
         && server.getRaftConf().containsInConf(server.getId(), RaftPeerRole.LISTENER)) {
       leader.submitStepDownEvent(LeaderState.StepDownReason.FORCE);
@@ -44,7 +44,4 @@ final class OutgoingVoter {
 
   @Accesses("LeaderStateImpl#checkAndUpdateConfiguration")
   private static native void onCommitted(LeaderStateImpl leader);
-
-  @Accesses("LeaderStateImpl#server")
-  private static native RaftServerImpl server(LeaderStateImpl leader);
 }
