@@ -95,12 +95,7 @@ final class DriverMemoryIT {
 
   private Process startDriver(LocalCluster cluster) throws IOException {
     List<String> flags =
-        List.of(
-            "@../deploy/jvm/mount.args",
-            "-Xmx128m",
-            "-XX:MaxDirectMemorySize=96m",
-            "-XX:ArchiveRelocationMode=0",
-            "-XX:TrimNativeHeapInterval=5000");
+        List.of("@../deploy/jvm/mount.args", "-Xmx128m", "-XX:MaxDirectMemorySize=96m");
     cgroup = new MemoryCgroup((long) LIMIT_MIB << 20);
     List<String> command = new ArrayList<>(cgroup.commandPrefix());
     command.addAll(LocalCluster.java(flags));
