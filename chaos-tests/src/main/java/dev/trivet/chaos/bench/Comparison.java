@@ -53,10 +53,10 @@ final class Comparison {
   private static String row(Task task, List<LoadReport> etcd, List<LoadReport> ours) {
     double theirRate = median(etcd, LoadReport::perSecond);
     double ourRate = median(ours, LoadReport::perSecond);
-    return "| %s | %d | %,.0f | %,.0f | %.2f | %s | %s | %,.1f | %,.1f | %,.0f | %,.0f |"
+    return "| %s | %s | %,.0f | %,.0f | %.2f | %s | %s | %,.1f | %,.1f | %,.0f | %,.0f |"
         .formatted(
             task.load().name().toLowerCase(Locale.ROOT),
-            task.clients(),
+            task.describeClients(),
             theirRate,
             ourRate,
             ourRate / theirRate,

@@ -142,7 +142,7 @@ public final class EtcdComparison implements Callable<Integer> {
     if (warmSeconds == 0) {
       return;
     }
-    for (Task task : tasks(loads, WARMING_CLIENTS)) {
+    for (Task task : tasks(WARMING_CLIENTS)) {
       for (DirectNodes nodes : both) {
         var _ = run(task, nodes, warmSeconds);
       }
@@ -152,14 +152,14 @@ public final class EtcdComparison implements Callable<Integer> {
   /** Each load once on each system. */
   private void measure(Map<Software, DirectNodes> both, Comparison comparison)
       throws InterruptedException {
-    for (Task task : tasks(loads, clients)) {
+    for (Task task : tasks(clients)) {
       for (Map.Entry<Software, DirectNodes> one : both.entrySet()) {
         LoadReport report = run(task, one.getValue(), seconds);
         comparison.add(task, one.getKey(), report);
         System.err.printf(
-            "%s by %d, %s: %,.0f per second, %d failed %s%n",
+            "%s by %s, %s: %,.0f per second, %d failed %s%n",
             task.load(),
-            task.clients(),
+            task.describeClients(),
             one.getKey(),
             report.perSecond(),
             report.errors(),
@@ -168,16 +168,19 @@ public final class EtcdComparison implements Callable<Integer> {
     }
   }
 
-  private static List<Task> tasks(List<Task.Load> loads, List<Integer> clients) {
-    return loads.stream().flatMap(load -> load.tasks(clients)).toList();
+  private List<Task> tasks(List<Integer> counts) {
+    return loads.stream()
+        .flatMap(load -> load.tasks(counts))
+        .filter(task -> !isLeaderOnly || task.target() != Task.Target.FOLLOWER)
+        .toList();
   }
 
   private LoadReport run(Task task, DirectNodes plain, int counted) throws InterruptedException {
-    List<String> endpoints = plain.nodes().stream().map(LocalNode::endpoint).toList();
-    if (isLeaderOnly) {
-      // Leaders may have changed since the last run.
-      endpoints = List.of(LeaderOnly.of(endpoints, one -> Clusters.connect(List.of(one))));
-    }
+    List<String> all = plain.nodes().stream().map(LocalNode::endpoint).toList();
+    // Leaders may have changed since the last run.
+    String leader = LeaderOnly.of(all, one -> Clusters.connect(List.of(one)));
+    List<String> endpoints =
+        (isLeaderOnly ? Task.Target.LEADER : task.target()).select(all, leader);
     List<Long> pids = plain.nodes().stream().map(LocalNode::pid).toList();
     return task.run(
         endpoints, new Timing(Duration.ofSeconds(1), Duration.ofSeconds(counted), pids));

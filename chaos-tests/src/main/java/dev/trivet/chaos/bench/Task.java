@@ -17,14 +17,40 @@ import java.util.stream.Stream;
  *
  * @param load what clients do
  * @param clients requests outstanding, watchers or leases
+ * @param target the nodes that get the requests
  */
-record Task(Load load, int clients) {
+record Task(Load load, int clients, Target target) {
   private static final int VALUE_BYTES = 256;
   private static final int KEYS = 10_000;
   private static final int CROWD = 1_000;
 
   /** Of watchers and leases, to each endpoint. */
   private static final int CONNECTIONS = 4;
+
+  /** A single client uses one node, and its rate depends on whether that one leads. */
+  enum Target {
+    ALL(""),
+    LEADER(" at the leader"),
+    FOLLOWER(" at a follower");
+
+    private final String suffix;
+
+    Target(String suffix) {
+      this.suffix = suffix;
+    }
+
+    static Stream<Target> of(int clients) {
+      return clients == 1 ? Stream.of(LEADER, FOLLOWER) : Stream.of(ALL);
+    }
+
+    List<String> select(List<String> endpoints, String leader) {
+      return switch (this) {
+        case ALL -> endpoints;
+        case LEADER -> List.of(leader);
+        case FOLLOWER -> endpoints.stream().filter(each -> !each.equals(leader)).toList();
+      };
+    }
+  }
 
   /** What clients do. Names are those of the command line. */
   enum Load {
@@ -42,10 +68,16 @@ record Task(Load load, int clients) {
      */
     Stream<Task> tasks(List<Integer> clients) {
       return switch (this) {
-        case PUT, GET -> clients.stream().map(count -> new Task(this, count));
-        case WATCH, LEASE -> Stream.of(new Task(this, CROWD));
+        case PUT, GET ->
+            clients.stream()
+                .flatMap(count -> Target.of(count).map(to -> new Task(this, count, to)));
+        case WATCH, LEASE -> Stream.of(new Task(this, CROWD, Target.ALL));
       };
     }
+  }
+
+  String describeClients() {
+    return clients + target.suffix;
   }
 
   /** Loads these nodes, and blocks until it is over. */

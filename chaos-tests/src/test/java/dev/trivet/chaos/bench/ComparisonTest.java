@@ -4,11 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.trivet.bench.LoadReport;
 import dev.trivet.chaos.environment.Software;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** What the table says of the runs. */
 final class ComparisonTest {
-  private static final Task PUTS = new Task(Task.Load.PUT, 16);
+  private static final Task PUTS = new Task(Task.Load.PUT, 16, Task.Target.ALL);
 
   private final Comparison comparison = new Comparison();
 
@@ -18,6 +19,16 @@ final class ComparisonTest {
         software,
         new LoadReport(
             "put", 16, 4, 1_000, errors, perSecond, p50Millis, 9, 20, 30, 150, 10, 700, ""));
+  }
+
+  @Test
+  void oneClientHasARowAtTheLeaderAndOneAtAFollower() {
+    List<Task> tasks = Task.Load.PUT.tasks(List.of(1, 64)).toList();
+
+    assertThat(tasks.stream().map(Task::describeClients))
+        .containsExactly("1 at the leader", "1 at a follower", "64");
+    assertThat(tasks.stream().map(task -> task.target().select(List.of("a", "b", "c"), "a")))
+        .containsExactly(List.of("a"), List.of("b", "c"), List.of("a", "b", "c"));
   }
 
   @Test
