@@ -1,5 +1,6 @@
 package dev.trivet.chaos.fault;
 
+import dev.trivet.ratis.SegmentLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,10 +33,11 @@ final class Damage {
   static Flipped flip(Path file, RandomGenerator random) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      long size = SegmentLayout.hasMark(channel.size()) ? entriesEnd(file) : channel.size();
       long at = 0;
       int before = 0;
       for (int i = 0; i < TRIES && before == 0; i++) {
-        at = random.nextLong(channel.size());
+        at = random.nextLong(size);
         before = read(channel, at);
       }
       write(channel, at, new byte[] {(byte) (before ^ (1 << random.nextInt(Byte.SIZE)))});
@@ -52,11 +54,7 @@ final class Damage {
   static long appendTorn(Path segment, RandomGenerator random) throws IOException {
     try (FileChannel channel =
         FileChannel.open(segment, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-      byte[] all = Files.readAllBytes(segment);
-      int end = all.length;
-      while (end > 0 && all[end - 1] == 0) {
-        end--;
-      }
+      int end = entriesEnd(segment);
       byte[] torn = new byte[TORN_HAS];
       random.nextBytes(torn);
       torn[0] = (byte) ((TORN_SAYS & (MORE - 1)) | MORE);
@@ -68,6 +66,16 @@ final class Damage {
       channel.force(true);
       return end;
     }
+  }
+
+  /** The position after the last byte of a segment that is neither zero nor part of its mark. */
+  private static int entriesEnd(Path segment) throws IOException {
+    byte[] all = Files.readAllBytes(segment);
+    int end = (int) Math.min(all.length, SegmentLayout.MARK_POSITION);
+    while (end > 0 && all[end - 1] == 0) {
+      end--;
+    }
+    return end;
   }
 
   /** Copies a directory recursively, adding to what is at the target. */

@@ -100,6 +100,7 @@ public final class ReplicatedState extends BaseStateMachine {
             directories,
             snapshots,
             () -> state.store().applied(),
+            state::featureLevel,
             observers.membership(),
             this::fail);
   }

@@ -13,12 +13,14 @@ import dev.trivet.replicate.ratis.ReplacedLog;
 import dev.trivet.replicate.ratis.SegmentChannel;
 import dev.trivet.replicate.ratis.SyncMark;
 import dev.trivet.replicate.snapshot.SnapshotDirectories;
+import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.LogPosition;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -33,6 +35,7 @@ public final class RaftDisk implements StorageHooks {
   private final DirectorySync directories;
   private final SnapshotDirectories snapshots;
   private final Supplier<LogPosition> applied;
+  private final IntSupplier featureLevel;
   private final MembershipListener membership;
   private final RaftInvariants invariants;
   private final LatencyHistogram fsyncs = new LatencyHistogram();
@@ -53,11 +56,13 @@ public final class RaftDisk implements StorageHooks {
       DirectorySync directories,
       SnapshotDirectories snapshots,
       Supplier<LogPosition> applied,
+      IntSupplier featureLevel,
       MembershipListener membership,
       Consumer<Throwable> onFatal) {
     this.directories = directories;
     this.snapshots = snapshots;
     this.applied = applied;
+    this.featureLevel = featureLevel;
     this.membership = membership;
     this.invariants = new RaftInvariants(this::durableVote, onFatal);
   }
@@ -78,7 +83,8 @@ public final class RaftDisk implements StorageHooks {
     MembersFile members = new MembersFile(storage, directories);
     members.repair(snapshot.index());
     invariants.onMembersReceived(MembersFile.read(log).getIndex());
-    files = new OpenFiles(votes, members, new LogDirectory(log, directories), new SyncMark(log));
+    SyncMark mark = new SyncMark(log, () -> featureLevel.getAsInt() >= FeatureLevel.VERSION_0_8);
+    files = new OpenFiles(votes, members, new LogDirectory(log, directories), mark);
   }
 
   public RaftInvariants invariants() {
@@ -120,7 +126,7 @@ public final class RaftDisk implements StorageHooks {
       invariants.stop(e);
       return CompletableFuture.failedFuture(e);
     }
-    open.afterNextSync(() -> files().mark.synced(index));
+    open.afterNextSync(() -> files().mark.synced(index, open));
     return CompletableFuture.completedFuture(null);
   }
 

@@ -1,5 +1,7 @@
 package dev.trivet.replicate.ratis;
 
+import static com.google.common.base.Preconditions.checkArgument;
+
 import dev.trivet.replicate.ReplicaConfig;
 import dev.trivet.replicate.ReplicaTimings;
 import java.time.Duration;
@@ -87,6 +89,10 @@ public final class RaftSettings {
 
   private static void log(RaftProperties settings, ReplicaTimings replicaTimings) {
     SizeInBytes entry = SizeInBytes.valueOf(MAX_ENTRY_BYTES);
+    checkArgument(
+        replicaTimings.logSegmentBytes() <= MAX_ENTRY_BYTES,
+        "a segment of more than %s bytes could reach its sync mark",
+        MAX_ENTRY_BYTES);
     // Otherwise each commit is followed by an fsynced entry of its own.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
     RaftServerConfigKeys.Log.setSegmentSizeMax(

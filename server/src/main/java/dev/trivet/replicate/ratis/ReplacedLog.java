@@ -47,7 +47,7 @@ public final class ReplacedLog {
       if (isContinued && later.getFirst().readEnd().term() >= snapshot.term()) {
         delete(covered, log, snapshot);
       } else {
-        SyncMark.set(log, Math.min(SyncMark.read(log), snapshot.index()));
+        MarkFiles.set(log, Math.min(MarkFiles.read(log), snapshot.index()));
         // Newest first, so that the conflict stays visible if this is interrupted.
         delete(all.reversed(), log, snapshot);
       }

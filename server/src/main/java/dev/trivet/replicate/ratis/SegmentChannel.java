@@ -1,5 +1,8 @@
 package dev.trivet.replicate.ratis;
 
+import static com.google.common.base.Preconditions.checkState;
+import static dev.trivet.ratis.SegmentLayout.MARK_POSITION;
+
 import dev.trivet.metrics.LatencyHistogram;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Nothing is buffered: every write and sync goes to the file. Operations that Ratis does not use
  * on an open segment are rejected.
  *
- * <p>Invariant: size and position equal the file's, which has no other writer. Not thread-safe.
+ * <p>Invariant: size and position equal the file's, apart from its {@link SyncMark}. The file has
+ * no other writer. Not thread-safe.
  *
  * <p>Source: "Multigrain Timestamps" in the kernel's file system documentation.
  */
@@ -37,6 +41,9 @@ public final class SegmentChannel extends FileChannel {
   /** Runs after the next sync. */
   private @Nullable Action afterSync;
 
+  /** Null if the file has no mark. */
+  private @Nullable Action beforeMarkRemoval;
+
   public interface Action {
     void run() throws IOException;
   }
@@ -50,6 +57,19 @@ public final class SegmentChannel extends FileChannel {
 
   public void afterNextSync(Action action) {
     afterSync = action;
+  }
+
+  /** Durably gives the file a mark, which it keeps until Ratis truncates it to close it. */
+  void addMark(ByteBuffer mark, Action beforeRemoval) throws IOException {
+    beforeMarkRemoval = beforeRemoval;
+    writeMark(mark);
+    file.force(false);
+  }
+
+  /** The next sync makes it durable. */
+  void writeMark(ByteBuffer mark) throws IOException {
+    checkState(size <= MARK_POSITION, "a segment of %s bytes has reached its mark", size);
+    MarkFiles.write(file, MARK_POSITION, mark);
   }
 
   @Override
@@ -105,7 +125,14 @@ public final class SegmentChannel extends FileChannel {
 
   @Override
   public FileChannel truncate(long bytes) throws IOException {
-    file.truncate(bytes);
+    if (beforeMarkRemoval == null) {
+      file.truncate(bytes);
+    } else {
+      beforeMarkRemoval.run();
+      // Synced, so that the mark cannot return when its entries have been removed.
+      file.truncate(Math.min(bytes, size)).force(true);
+      beforeMarkRemoval = null;
+    }
     size = file.size();
     position = file.position();
     return this;

@@ -54,6 +54,8 @@ public final class TornTail {
   private static final int PAYLOAD_BITS = 7;
   private static final int MORE = 0x80;
 
+  private static final ByteBuffer BLANK = ByteBuffer.allocate(16 << 10).asReadOnlyBuffer();
+
   /** The segment's bytes; positions are those in the file. */
   private final ByteBuffer log;
 
@@ -70,7 +72,7 @@ public final class TornTail {
    */
   public static void cut(Path dataDirectory, long applied) throws IOException {
     for (Path directory : RaftFiles.logs(dataDirectory)) {
-      long synced = SyncMark.read(directory);
+      long synced = MarkFiles.collect(directory);
       long last = synced;
       List<Segment> segments = Segment.in(directory);
       for (int i = 0; i < segments.size(); i++) {
@@ -83,7 +85,7 @@ public final class TornTail {
       }
       Directories.sync(directory);
       if (last >= 0) {
-        SyncMark.set(directory, last);
+        MarkFiles.set(directory, last);
       }
     }
   }
@@ -302,8 +304,10 @@ public final class TornTail {
   }
 
   private boolean isBlank(int from, int to) {
-    for (int at = from; at < to; at++) {
-      if (!SegmentedRaftLogFormat.isTerminator(log.get(at))) {
+    // After a crash, a segment that had a mark ends in many megabytes of zeros.
+    for (int at = from; at < to; at += BLANK.capacity()) {
+      int length = Math.min(BLANK.capacity(), to - at);
+      if (!log.slice(at, length).equals(BLANK.slice(0, length))) {
         return false;
       }
     }

@@ -8,12 +8,14 @@ import com.google.common.io.Closeables;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.failing.EachFailure;
+import dev.trivet.metrics.LatencyHistogram;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.log.CreateVolume;
 import dev.trivet.replicate.Committed;
 import dev.trivet.replicate.server.Cluster;
 import dev.trivet.replicate.server.Node;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,7 +70,7 @@ final class TornTailTest {
     segment = openSegment(data);
     whole = Files.readAllBytes(segment);
     bounds = bounds(whole);
-    synced = SyncMark.read(segment.resolveSibling("."));
+    synced = MarkFiles.read(segment.resolveSibling("."));
   }
 
   @Test
@@ -124,7 +126,8 @@ final class TornTailTest {
       Files.delete(open);
       if (!isMissing) {
         Arrays.fill(bytes, 2 * SECTOR, 3 * SECTOR, (byte) 0);
-        Files.write(open.resolveSibling("log_0-" + SyncMark.read(open.resolveSibling("."))), bytes);
+        Files.write(
+            open.resolveSibling("log_0-" + MarkFiles.read(open.resolveSibling("."))), bytes);
       }
 
       assertThatThrownBy(() -> cluster.start(node.self))
@@ -191,10 +194,11 @@ final class TornTailTest {
         new EachFailure(Files.createDirectory(folder.resolve("each")))
             .of((_, failing, failure) -> {
               SyncMark mark = null;
-              try {
-                mark = new SyncMark(failing);
-                mark.synced(1);
-                mark.synced(2);
+              try (SegmentChannel open =
+                  new SegmentChannel(FileChannel.open(segment), new LatencyHistogram())) {
+                mark = new SyncMark(failing, () -> false);
+                mark.synced(1, open);
+                mark.synced(2, open);
               } catch (IOException _) {
                 failed.add(failure.toString());
               } finally {
@@ -211,7 +215,7 @@ final class TornTailTest {
     byte[] crashed = padded(whole);
     Arrays.fill(crashed, bounds.get(torn), nextSector(bounds.get(torn)), (byte) 0);
     Files.write(segment, crashed);
-    SyncMark.set(segment.resolveSibling("."), torn - 1);
+    MarkFiles.set(segment.resolveSibling("."), torn - 1);
 
     TornTail.cut(data, NOTHING_APPLIED);
 
@@ -382,7 +386,7 @@ final class TornTailTest {
   /** Replaces the segment, as if none of its fsyncs had returned. */
   private void writeUnsynced(byte[] log) throws IOException {
     Files.write(segment, log);
-    Files.deleteIfExists(segment.resolveSibling(SyncMark.NAME));
+    Files.deleteIfExists(segment.resolveSibling(MarkFiles.NAME));
   }
 
   private static Path openSegment(Path data) throws IOException {

@@ -90,7 +90,7 @@ final class NodeProcess implements PeerNetwork, RaftCallGuard, AppliedListener {
                 SearchCluster.ELECTION_MIN.multipliedBy(2),
                 bindHost,
                 PeerTrust.NONE,
-                0,
+                cluster.featureLevel(),
                 this),
             opened,
             this,

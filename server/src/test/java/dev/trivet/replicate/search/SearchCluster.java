@@ -3,6 +3,7 @@ package dev.trivet.replicate.search;
 import dev.trivet.Ports;
 import dev.trivet.peer.Member;
 import dev.trivet.replicate.ReplicaTimings;
+import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,6 +46,11 @@ final class SearchCluster implements AutoCloseable {
         new SafetyChecker(founders.stream().map(Member::name).toList(), text -> fail(text, null));
     this.network = new FaultyNetwork(checker, trace);
     founders.forEach(founder -> nodes.add(new SearchNode(this, founder, founders)));
+  }
+
+  /** Every fourth seed writes the log of a cluster whose upgrade is not finalized. */
+  int featureLevel() {
+    return Long.parseUnsignedLong(id, 16) % 4 == 3 ? 0 : FeatureLevel.HIGHEST;
   }
 
   private Member newMember() {

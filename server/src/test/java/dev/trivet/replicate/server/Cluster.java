@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
 public final class Cluster implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
   public static final ReplicaTimings PACE =
-      new ReplicaTimings(1_000_000, 64 << 20, Duration.ofMillis(300));
+      new ReplicaTimings(1_000_000, 8 << 20, Duration.ofMillis(300));
 
   private static final Duration ELECTION_MAX = Duration.ofMillis(900);
 

@@ -29,7 +29,7 @@ final class HalfEntryTest {
   @ValueSource(longs = {1_000_000, 20})
   void aNodeWithHalfAnEntryHasAllOfItsLogAgain(long entriesPerSnapshot) throws Exception {
     ReplicaTimings replicaTimings =
-        new ReplicaTimings(entriesPerSnapshot, 64 << 20, Duration.ofMillis(300));
+        new ReplicaTimings(entriesPerSnapshot, 8 << 20, Duration.ofMillis(300));
     try (Cluster cluster = Cluster.of(1, folder, replicaTimings)) {
       Node node = cluster.leader();
       for (int i = 0; i < 50; i++) {

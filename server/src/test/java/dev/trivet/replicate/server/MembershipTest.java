@@ -197,7 +197,7 @@ final class MembershipTest {
   void aLostLearnerDoesNotBlockJoins() throws Exception {
     Duration silence = Duration.ofSeconds(3);
     ReplicaTimings replicaTimings =
-        new ReplicaTimings(1_000_000, 1L << 40, 64 << 20, Duration.ofMillis(300), silence);
+        new ReplicaTimings(1_000_000, 1L << 40, 8 << 20, Duration.ofMillis(300), silence);
     try (Cluster cluster = Cluster.of(1, folder, replicaTimings)) {
       Node leader = cluster.leader();
       Node learner = cluster.newcomer("n8", leader);
@@ -219,7 +219,7 @@ final class MembershipTest {
   void aLostJoinerDoesNotBlockJoinsDuringWrites() throws Exception {
     ReplicaTimings replicaTimings =
         new ReplicaTimings(
-            1_000_000, 1L << 40, 64 << 20, Duration.ofMillis(300), Duration.ofSeconds(3));
+            1_000_000, 1L << 40, 8 << 20, Duration.ofMillis(300), Duration.ofSeconds(3));
     try (Cluster cluster = Cluster.of(1, folder, replicaTimings)) {
       Node leader = cluster.leader();
       leader.pendingJoins.introduced(cluster.member("n8"));

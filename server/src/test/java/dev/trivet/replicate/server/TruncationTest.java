@@ -11,9 +11,9 @@ import dev.trivet.Inbox;
 import dev.trivet.peer.Member;
 import dev.trivet.proto.peer.AppendFrame;
 import dev.trivet.proto.peer.PeersGrpc.PeersImplBase;
+import dev.trivet.replicate.ratis.MarkFiles;
 import dev.trivet.replicate.ratis.RaftFiles;
 import dev.trivet.replicate.ratis.RatisReflection;
-import dev.trivet.replicate.ratis.SyncMark;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,13 +63,13 @@ final class TruncationTest {
   void theSyncMarkFallsBeforeATruncationAndRisesWithTheNewEntries() throws Exception {
     try (PlayedPeers peers = new PlayedPeers(folder, NO_ELECTION)) {
       var _ = peers.append(1, null, NOTHING, entry(1, 0), entry(1, 1), entry(1, 2), entry(1, 3));
-      assertThat(SyncMark.read(peers.current())).isEqualTo(3);
+      assertThat(MarkFiles.read(peers.current())).isEqualTo(3);
 
       var _ = Cluster.get(peers.log().truncate(1));
-      assertThat(SyncMark.read(peers.current())).isZero();
+      assertThat(MarkFiles.read(peers.current())).isZero();
 
       var _ = peers.append(2, at(1, 0), NOTHING, entry(2, 1), entry(2, 2));
-      assertThat(SyncMark.read(peers.current())).isEqualTo(2);
+      assertThat(MarkFiles.read(peers.current())).isEqualTo(2);
     }
   }
 
