@@ -245,7 +245,7 @@ public enum ErrorCode {
       Errno.EACCES,
       6,
       Effect.FAILED,
-      "give the --repo-key-file that the repository was created with"),
+      "give the present key of the repository with --repo-key-file"),
   REPOSITORY_LOCKED(
       Status.Code.ABORTED,
       "the backup repository is in use by a prune or a backup",
