@@ -19,6 +19,7 @@ import dev.trivet.state.volumes.SnapshotSchedules;
 import dev.trivet.state.volumes.Trash;
 import dev.trivet.state.volumes.VolumeGarbageCollector;
 import dev.trivet.state.volumes.index.IndexBackfill;
+import java.util.List;
 
 /** The leader's commands that expire sessions, tokens and trashed volumes by log time. */
 final class ExpiryCommands {
@@ -47,6 +48,8 @@ final class ExpiryCommands {
     if (!command.getPausesBackfill()) {
       IndexBackfill.step(context.rows(), command.getLimit());
     }
+    boolean snapshotsTogether = FeatureLevel.in(context.rows()) >= FeatureLevel.VERSION_0_8;
+    boolean hasDueSchedule = false;
     for (DueTable.Due due :
         DueTable.dueBy(context.rows(), context.timeMillis(), command.getLimit())) {
       switch (due.kind()) {
@@ -54,9 +57,17 @@ final class ExpiryCommands {
         case LEASE -> DueTable.remove(context, DueTable.Kind.LEASE, due.id(), due.expiryMillis());
         case SESSION -> SessionCommands.handleDue(context, due.id());
         case TRASHED_VOLUME -> Trash.expire(context, due.id());
-        case SNAPSHOT_SCHEDULE -> SnapshotSchedules.run(context, due.id());
+        case SNAPSHOT_SCHEDULE -> {
+          hasDueSchedule = true;
+          if (!snapshotsTogether) {
+            SnapshotSchedules.run(context, List.of(due.id()));
+          }
+        }
         case TOKEN -> AuthTokens.expire(context, due.id());
       }
+    }
+    if (hasDueSchedule && snapshotsTogether) {
+      SnapshotSchedules.runAllDue(context);
     }
     if (FeatureLevel.in(context.rows()) >= FeatureLevel.EXTENDED_STORAGE) {
       BackupRuns.expire(context);

@@ -1,6 +1,7 @@
 package dev.trivet.state.volumes;
 
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.proto.journal.JournalRecord;
 import dev.trivet.proto.log.Outcome;
 import dev.trivet.proto.log.VolumeRecord;
 import dev.trivet.proto.volumes.SnapshotPeriod;
@@ -25,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes and deletes snapshots on a schedule, by log time. A schedule runs when it is set and then
  * at each full hour. It takes one snapshot for each hour, day, week (from Monday) and calendar
- * month in UTC that has none yet, so an outage delays snapshots and never deletes any.
+ * month in UTC that has none yet, so an outage delays snapshots and never deletes any. From feature
+ * level 11 on, the schedules that are due together wait for each other, and take their snapshots in
+ * one command.
  *
  * <p>Invariant: a volume has one row in the {@link DueTable} if and only if it has a schedule.
  */
@@ -39,6 +42,14 @@ public final class SnapshotSchedules {
 
   /** Between two snapshots that are dropped for the {@link SnapshotLimits}. */
   private static final long DROP_MILLIS = 10_000;
+
+  /** What one command reads of the {@link DueTable}. Further schedules run in the next one. */
+  private static final int MAX_TOGETHER = 1024;
+
+  /**
+   * A journal that has been sealed for this long no longer delays the snapshots of other volumes.
+   */
+  private static final long BLOCKED_MILLIS = 30_000;
 
   /** The epoch was on a Thursday. */
   private static final long MONDAY_TO_EPOCH_MILLIS = 3 * DAY_MILLIS;
@@ -61,41 +72,86 @@ public final class SnapshotSchedules {
 
   private SnapshotSchedules() {}
 
-  /** Runs a schedule that is due. */
-  public static void run(EntryContext context, long volumeId) {
-    VolumeRecord volume = VolumeQueries.volume(context.rows(), volumeId);
-    if (volume == null || !volume.hasSnapshotSchedule()) {
-      // The same command has just destroyed the volume.
-      return;
+  /** Runs the schedules that are due, so that their snapshots are of one instant. */
+  public static void runAllDue(EntryContext context) {
+    List<Long> together = new ArrayList<>();
+    for (DueTable.Due due : DueTable.dueBy(context.rows(), context.timeMillis(), MAX_TOGETHER)) {
+      if (due.kind() == DueTable.Kind.SNAPSHOT_SCHEDULE) {
+        if (hasBlockedJournal(context, due.id())) {
+          run(context, List.of(due.id()));
+        } else {
+          together.add(due.id());
+        }
+      }
     }
+    run(context, together);
+  }
+
+  private static boolean hasBlockedJournal(EntryContext context, long volumeId) {
+    return Journals.allUnclosed(context.rows(), volumeId).stream()
+        .anyMatch(journal ->
+            journal.getState() == JournalRecord.State.SEALED
+                && context.timeMillis() - journal.getUpdatedMillis() >= BLOCKED_MILLIS);
+  }
+
+  /** Runs schedules that are due. If one must wait for a mount or a journal, all do. */
+  public static void run(EntryContext context, List<Long> volumeIds) {
+    List<VolumeRecord> volumes = new ArrayList<>();
+    for (long id : volumeIds) {
+      VolumeRecord volume = VolumeQueries.volume(context.rows(), id);
+      // The same command may just have destroyed the volume.
+      if (volume != null && volume.hasSnapshotSchedule() && !postpone(context, volume)) {
+        volumes.add(volume);
+      }
+    }
+    long now = context.timeMillis();
+    boolean awaitsFlush = false;
+    for (VolumeRecord volume : volumes) {
+      awaitsFlush |=
+          !volume.getSnapshots().getHasRequestedFlush() && MountFlushes.request(context, volume);
+    }
+    if (awaitsFlush) {
+      volumes.forEach(volume ->
+          runAt(context, withRequestedFlush(volume, true), now + MountFlushes.WAIT_MILLIS));
+    } else if (volumes.stream()
+        .anyMatch(volume -> !Journals.allUnclosed(context.rows(), volume.getId()).isEmpty())) {
+      for (VolumeRecord volume : volumes) {
+        Journals.pause(context, volume.getId());
+        runAt(context, volume, now + Journals.PAUSE_MILLIS / 4);
+      }
+    } else {
+      volumes.forEach(volume -> takeSnapshots(context, volume));
+    }
+  }
+
+  /** Returns true if the volume is being rolled back, or this run only drops snapshots. */
+  private static boolean postpone(EntryContext context, VolumeRecord volume) {
     long now = context.timeMillis();
     if (volume.getSnapshots().getRollbackGeneration() != 0) {
       runAt(context, volume, now + RETRY_MILLIS);
-      return;
+      return true;
     }
     long droppingUntil = volume.getSnapshots().getDroppingUntilMillis();
     if (now < droppingUntil) {
-      boolean isUnfinished = SnapshotLimits.dropEarly(context, volumeId);
+      boolean isUnfinished = SnapshotLimits.dropEarly(context, volume.getId());
       long next = isUnfinished ? Math.min(now + DROP_MILLIS, droppingUntil) : droppingUntil;
-      runAt(context, Snapshots.volume(context.rows(), volumeId), next);
-      return;
+      runAt(context, Snapshots.volume(context.rows(), volume.getId()), next);
+      return true;
     }
-    if (!volume.getSnapshots().getHasRequestedFlush() && MountFlushes.request(context, volume)) {
-      runAt(context, withRequestedFlush(volume, true), now + MountFlushes.WAIT_MILLIS);
-      return;
-    }
-    if (!Journals.allUnclosed(context.rows(), volumeId).isEmpty()) {
-      Journals.pause(context, volumeId);
-      runAt(context, volume, now + Journals.PAUSE_MILLIS / 4);
-      return;
-    }
-    runAt(context, withRequestedFlush(volume, false), (now / HOUR_MILLIS + 1) * HOUR_MILLIS);
+    return false;
+  }
+
+  private static void takeSnapshots(EntryContext context, VolumeRecord volume) {
+    runAt(
+        context,
+        withRequestedFlush(volume, false),
+        (context.timeMillis() / HOUR_MILLIS + 1) * HOUR_MILLIS);
     boolean isInTrash = volume.getRemovedMillis() != 0;
     if (!isInTrash) {
-      List<VolumeSnapshot> existing = SnapshotTable.named(context.rows(), volumeId);
+      List<VolumeSnapshot> existing = SnapshotTable.named(context.rows(), volume.getId());
       for (Rule rule : rulesOf(volume.getSnapshotSchedule())) {
         if (rule.kept() > 0) {
-          apply(context, volumeId, rule, existing);
+          apply(context, volume.getId(), rule, existing);
         }
       }
       maybeBeginDropping(context, volume);
