@@ -16,6 +16,7 @@ import dev.trivet.proto.api.CreateVolumeRequest;
 import dev.trivet.proto.api.OpenSessionRequest;
 import dev.trivet.proto.api.VolumesGrpc;
 import dev.trivet.proto.services.ServicesGrpc;
+import dev.trivet.proto.services.StackDrill;
 import dev.trivet.state.cluster.FeatureLevel;
 import java.awt.image.BufferedImage;
 import java.io.ByteArrayInputStream;
@@ -280,6 +281,23 @@ final class ConsoleServicesIT {
     user.open("services");
 
     user.sees("You do not have permission");
+  }
+
+  @Test
+  @Order(99)
+  void eachStacksLastDrillIsShownWithItsCause() throws Exception {
+    swarm.deploy("drilled_db", volume("shop_db", "trivet"));
+    swarm.report(root);
+    var services = ServicesGrpc.newBlockingStub(root.channel());
+    StackDrill.Builder drill = StackDrill.newBuilder().setStack("drilled").setRestoreMillis(41_500);
+
+    var _ = services.reportDrill(drill.setFailure("<b>db</b> has failed").build());
+    user.open("");
+    user.click("Services");
+    user.sees("failed its drill", "<b>db</b> has failed");
+
+    var _ = services.reportDrill(drill.clearFailure().build());
+    user.sees("passed its drill", "The restore took 42 s.");
   }
 
   private void seesStates(String... states) {

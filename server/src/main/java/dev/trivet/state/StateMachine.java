@@ -13,6 +13,7 @@ import dev.trivet.state.backup.content.RestoreSteps;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.cluster.Settings;
+import dev.trivet.state.cluster.StackDrills;
 import dev.trivet.state.entry.Change;
 import dev.trivet.state.entry.Counter;
 import dev.trivet.state.entry.EntryContext;
@@ -275,6 +276,7 @@ public final class StateMachine {
       case MOVE_SLICES -> SliceMoves.move(context, command.getMoveSlices());
       case RECORD_DEAD_BYTES -> SliceMoves.recordDeadBytes(context, command.getRecordDeadBytes());
       case SERVER_REPORT -> ServerReports.apply(context, command.getServerReport());
+      case STACK_DRILL -> StackDrills.apply(context, command.getStackDrill());
       case ERASURE -> Erasures.apply(context, command.getErasure());
       case DROP_GARBAGE -> ObjectCommands.dropGarbage(context, command.getDropGarbage());
       case OBJECT -> ObjectDispatch.apply(context, access, command);

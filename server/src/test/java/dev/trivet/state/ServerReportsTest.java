@@ -2,10 +2,15 @@ package dev.trivet.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.trivet.api.health.DrillFindings;
+import dev.trivet.api.health.StateFindings;
+import dev.trivet.api.health.Viewer;
 import dev.trivet.api.services.SurvivalCheck;
+import dev.trivet.proto.console.Finding;
 import dev.trivet.proto.log.Command;
 import dev.trivet.proto.services.ServerReport;
 import dev.trivet.proto.services.ServicesCheck;
+import dev.trivet.proto.services.StackDrill;
 import dev.trivet.state.cluster.FeatureLevel;
 import dev.trivet.store.Table;
 import java.nio.file.Path;
@@ -70,6 +75,57 @@ final class ServerReportsTest {
 
     machine.accept(command(report("a", 2)));
     assertThat(check().getAreManagersAlerting()).isTrue();
+  }
+
+  @Test
+  void theLastDrillOfAStackAlertsUntilItPassesOrTheStackIsGone() {
+    machine.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_8).toBuilder());
+    ServerReport.Builder deployed = report("a", 3);
+    deployed.getSwarmBuilder().addServicesBuilder().setName("shop_db");
+    machine.accept(command(deployed));
+
+    machine.accept(drill("shop", "the password is hunter2"));
+    assertThat(failedDrills(Viewer.ROOT))
+        .containsExactly("Stack shop failed the drill of its backup");
+    assertThat(failedDrills(Viewer.ANONYMOUS))
+        .containsExactly("A stack failed the drill of its backup");
+
+    machine.accept(drill("shop", ""));
+    assertThat(failedDrills(Viewer.ROOT)).isEmpty();
+    List<String> passed =
+        machine.read(rows -> DrillFindings.passed(rows, Viewer.ROOT, machine.millis));
+    assertThat(passed).singleElement().asString().startsWith("Stack shop passed its drill");
+
+    machine.accept(drill("shop", "no"));
+    machine.accept(command(report("a", 3)));
+    assertThat(failedDrills(Viewer.ROOT)).isEmpty();
+  }
+
+  @Test
+  void theResultsOfDrillsAreLimited() {
+    machine.accept(FeatureLevel.raiseTo(FeatureLevel.VERSION_0_8).toBuilder());
+    for (int stack = 0; stack <= 200; stack++) {
+      machine.millis++;
+      machine.accept(drill("s" + stack, ""));
+    }
+
+    assertThat(check().getDrillsList()).map(StackDrill::getStack).hasSize(200).doesNotContain("s0");
+    assertThat(ObjectMachine.error(machine.apply(drill("a b", "")))).isEqualTo("INVALID_ARGUMENT");
+    assertThat(ObjectMachine.error(machine.apply(drill("a", "x".repeat(5000)))))
+        .isEqualTo("INVALID_ARGUMENT");
+    assertThat(FeatureLevel.requiredBy(drill("a", "").build())).isEqualTo(FeatureLevel.VERSION_0_8);
+  }
+
+  private static Command.Builder drill(String stack, String failure) {
+    return Command.newBuilder()
+        .setStackDrill(StackDrill.newBuilder().setStack(stack).setFailure(failure));
+  }
+
+  private List<String> failedDrills(Viewer viewer) {
+    return machine.read(rows -> StateFindings.of(rows, viewer, 0, machine.millis)).stream()
+        .filter(finding -> finding.getKind() == Finding.Kind.DRILL_FAILED)
+        .map(Finding::getText)
+        .toList();
   }
 
   private ServicesCheck check() {

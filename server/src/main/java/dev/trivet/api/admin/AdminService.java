@@ -5,6 +5,7 @@ import dev.trivet.api.auth.Caller;
 import dev.trivet.api.edge.Calls;
 import dev.trivet.api.edge.Statuses;
 import dev.trivet.api.health.ClusterVerdict;
+import dev.trivet.api.health.DrillFindings;
 import dev.trivet.api.health.LeftOutOfBackups;
 import dev.trivet.api.health.StateFindings;
 import dev.trivet.api.health.Viewer;
@@ -166,6 +167,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     List<String> blocked;
     List<Finding> others;
     Optional<String> leftOut;
+    List<String> drills;
     ClusterSpace.Builder disks = space.space().toBuilder();
     try (ReadView view = store.view()) {
       alarms =
@@ -177,6 +179,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           StateFindings.of(
               view, viewer, unusableAccessKeys.applyAsLong(view), about.clock().millis());
       leftOut = LeftOutOfBackups.describe(view, viewer);
+      drills = DrillFindings.passed(view, viewer, about.clock().millis());
       disks.setTrash(
           Trash.summary(
               Trash.volumes(view).stream()
@@ -213,6 +216,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         ClusterVerdict.of(status.build(), alarms, blocked, others.stream().filter(isShown).toList())
             .toBuilder();
     leftOut.filter(_ -> verdict.getHasQuorum()).ifPresent(verdict::addDetails);
+    if (verdict.getHasQuorum()) {
+      verdict.addAllDetails(drills);
+    }
     return status.setVerdict(verdict).build();
   }
 

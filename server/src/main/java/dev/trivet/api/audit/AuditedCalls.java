@@ -116,6 +116,7 @@ final class AuditedCalls {
     add(NEVER, "trivet.erasure.v1.Erasure", "GetErasure");
     add(ALWAYS, "trivet.erasure.v1.Erasure", "StartErasure");
     add(NEVER, "trivet.services.v1.Services", "Report Check ExchangeSilences ListFootprints");
+    add(ALWAYS, "trivet.services.v1.Services", "ReportDrill");
     add(NEVER, "trivet.scrub.v1.Scrub", "GetScrub");
     add(ALWAYS, "trivet.scrub.v1.Scrub", "StartScrub");
     add(NEVER, "trivet.sessions.v1.MountSessions", "RequestLocks Acknowledge");

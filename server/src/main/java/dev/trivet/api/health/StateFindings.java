@@ -45,6 +45,7 @@ public final class StateFindings {
     ServicesCheck services = SurvivalCheck.of(rows, volumes, null, nowMillis);
     findings.addAll(ServiceFindings.ofEvictions(services, viewer, nowMillis));
     findings.addAll(ServiceFindings.of(services, viewer));
+    findings.addAll(DrillFindings.of(services.getDrillsList(), viewer));
     findings.addAll(MappedConflicts.findings(volumes, viewer::nameOf));
     findings.addAll(WebhookFindings.of(WebhookRows.active(rows), nowMillis));
     if (!isStandby) {

@@ -91,6 +91,9 @@ final class ServiceCauses {
           && names.stream().noneMatch(name -> isOnLocalDisk(mount, name))) {
         footprint.addPortableVolumes(mount.getSource());
       }
+      if (!mount.getIsBind() && !isLocalDriver(mount) && !mount.getSource().isEmpty()) {
+        footprint.addDefinedVolumes(mount.getSource());
+      }
     }
     List<LocalImage> copies =
         facts.swarm().getServersList().stream().flatMap(each -> imageOn(each).stream()).toList();

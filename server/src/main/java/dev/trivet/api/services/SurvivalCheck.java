@@ -11,9 +11,11 @@ import dev.trivet.proto.services.ServiceCheck.State;
 import dev.trivet.proto.services.ServiceSpec;
 import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.services.Spares;
+import dev.trivet.proto.services.StackDrill;
 import dev.trivet.proto.services.Swarm;
 import dev.trivet.proto.services.SwarmServer;
 import dev.trivet.state.cluster.ServerReports;
+import dev.trivet.state.cluster.StackDrills;
 import dev.trivet.state.volumes.VolumeQueries;
 import dev.trivet.store.Rows;
 import java.util.ArrayList;
@@ -51,11 +53,24 @@ public final class SurvivalCheck {
    */
   public static ServicesCheck of(
       Rows rows, List<VolumeRecord> volumes, @Nullable Swarm current, long nowMillis) {
-    return of(
-        ServerReports.recent(rows, nowMillis),
-        ServerReports.baseline(rows),
-        volumes.stream().map(volume -> withHolder(rows, volume)).toList(),
-        current);
+    ServicesCheck check =
+        of(
+            ServerReports.recent(rows, nowMillis),
+            ServerReports.baseline(rows),
+            volumes.stream().map(volume -> withHolder(rows, volume)).toList(),
+            current);
+    return check.toBuilder()
+        .addAllDrills(
+            StackDrills.all(rows).stream().filter(drill -> mayBeDeployed(drill, check)).toList())
+        .build();
+  }
+
+  /** The result of a stack that is known to be removed would otherwise alert for ever. */
+  private static boolean mayBeDeployed(StackDrill drill, ServicesCheck check) {
+    return check.getServersCount() == 0
+        || check.getOmittedServices() > 0
+        || check.getServicesList().stream()
+            .anyMatch(service -> service.getName().startsWith(drill.getStack() + "_"));
   }
 
   private static VolumeRecord withHolder(Rows rows, VolumeRecord volume) {

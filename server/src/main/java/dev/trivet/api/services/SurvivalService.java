@@ -14,6 +14,7 @@ import dev.trivet.proto.services.ServicesCheck;
 import dev.trivet.proto.services.ServicesGrpc;
 import dev.trivet.proto.services.SilenceReport;
 import dev.trivet.proto.services.SilenceReports;
+import dev.trivet.proto.services.StackDrill;
 import dev.trivet.replicate.CommandLog;
 import dev.trivet.state.cluster.ServerReports;
 import dev.trivet.state.volumes.VolumeQueries;
@@ -53,6 +54,18 @@ public final class SurvivalService extends ServicesGrpc.ServicesImplBase {
           }
           Command command = Command.newBuilder().setServerReport(report).build();
           var _ = Calls.accepted(Calls.await(log.propose(command)));
+          return Reported.getDefaultInstance();
+        });
+  }
+
+  @Override
+  public void reportDrill(StackDrill drill, StreamObserver<Reported> observer) {
+    Calls.answer(
+        observer,
+        () -> {
+          var _ =
+              Calls.accepted(
+                  Calls.await(log.propose(Command.newBuilder().setStackDrill(drill).build())));
           return Reported.getDefaultInstance();
         });
   }

@@ -169,7 +169,7 @@ public final class Permissions {
       case ERASURE -> command.getErasure().hasStart() ? rules.rejectRoot(principal) : null;
       case SERVER_REPORT ->
           rules.hasRole(principal.getUser(), DriverRole.NAME) ? null : rules.rejectRoot(principal);
-      case BACKUP_RUN, STANDBY -> rules.rejectRoot(principal);
+      case BACKUP_RUN, STANDBY, STACK_DRILL -> rules.rejectRoot(principal);
       case RESTORE_STEP ->
           isRestored(command.getRestoreStep().getFinish().getId())
                   && command.getRestoreStep().getFinish().getId() != 0

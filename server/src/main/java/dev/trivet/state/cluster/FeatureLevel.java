@@ -84,6 +84,7 @@ public final class FeatureLevel {
 
   private static boolean extendsCopies(Command command) {
     return command.getUpdateVolume().hasRename()
+        || command.hasStackDrill()
         || command.getCreateBucket().getIsUnfinished()
         || command.getObject().getUpdateBucket().getFinishes();
   }

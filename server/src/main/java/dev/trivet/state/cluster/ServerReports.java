@@ -112,7 +112,7 @@ public final class ServerReports {
     return (REPORT + report.getServerId()).getBytes(UTF_8);
   }
 
-  private static <T> T parse(Parser<T> parser, byte[] row) {
+  static <T> T parse(Parser<T> parser, byte[] row) {
     try {
       return parser.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {

@@ -48,7 +48,7 @@ public final class StandbyGuard {
       case CREATE_VOLUME ->
           command.getCreateVolume().getIfAbsent()
               && VolumeQueries.volume(rows, command.getCreateVolume().getName()) != null;
-      case PUT, DELETE_RANGE, TXN, COMPACT, RESTORE -> false;
+      case PUT, DELETE_RANGE, TXN, COMPACT, RESTORE, STACK_DRILL -> false;
       case LEASE_GRANT, LEASE_REVOKE, LEASE_RENEW, EXPIRE_LEASES -> false;
       case CREATE_BUCKET, DELETE_BUCKET, SET_BUCKET_OWNER -> false;
       case OBJECT, COMMIT_MANIFEST, DELETE_OBJECT, MAINTAIN_OBJECTS -> false;

@@ -168,7 +168,7 @@ final class EveryCallTest {
     add(Rule.CLOSED, "Backups", "WriteExtent ListHistory Restore");
     add(Rule.CLOSED, "Standby", "GetStatus Update Promote");
     add(Rule.CLOSED, "Erasure", "GetErasure StartErasure");
-    add(Rule.CLOSED, "Services", "Report Check ExchangeSilences ListFootprints");
+    add(Rule.CLOSED, "Services", "Report Check ExchangeSilences ListFootprints ReportDrill");
     add(Rule.CLOSED, "Scrub", "GetScrub StartScrub");
   }
 

@@ -1,6 +1,7 @@
 // Whether each service of the swarm survives its server, and if not, why and what to do.
 import { h } from "preact";
 import { Badge, Card, Entry, Muted, Name, PageHeader, Search } from "../components/basics.js";
+import { Drills } from "../components/drills.js";
 import { NO_MATCH } from "../components/states.js";
 import { Table } from "../components/table.js";
 import { withCommands } from "../components/verdict.js";
@@ -59,6 +60,7 @@ export function ServicesPage({ params: { filter } }) {
       note: "Whether each service of the swarm would come back on another server, with its data.",
     }),
     check && h(Notices, { check }),
+    check && h(Drills, check),
     h(
       "div",
       { class: "services" },
