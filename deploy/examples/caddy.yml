@@ -1,5 +1,5 @@
 # Caddy on every server, with one HTTPS certificate on a shared volume. See docs/how-to/address.md
-#   SITE_NAME=blog.example.com SITE_NETWORK=blog-default SITE_UPSTREAM=wordpress:80 docker stack deploy -c deploy/examples/caddy.yml caddy
+#   SITE_NAME=blog.example.com SITE_NETWORK=blog_default-overlay SITE_UPSTREAM=wordpress:80 docker stack deploy -c deploy/examples/caddy.yml caddy
 version: "3.8"
 
 services:

@@ -85,11 +85,11 @@ final class AdoptionIT {
             server.shell(
                 """
                 trivet swarm adopt blog --yes >first.log 2>&1 &
-                until grep -q 'blog-data equals' first.log; do kill -0 $! || { cat first.log; exit 1; }; sleep 0.02; done
+                until grep -q 'blog_data-trivet equals' first.log; do kill -0 $! || { cat first.log; exit 1; }; sleep 0.02; done
                 kill -KILL $!
                 cat first.log
                 """))
-        .contains("blog-data equals", "adopt --undo", "does not support: depends_on")
+        .contains("blog_data-trivet equals", "adopt --undo", "does not support: depends_on")
         .doesNotContain("deploy the stack");
     String fingerprint =
         FINGERPRINT
@@ -126,23 +126,24 @@ final class AdoptionIT {
     // A proxy has joined the stack's network, and the files no longer resolve.
     server.shell(
         """
-        docker service create -d --no-resolve-image --name proxy --network blog-default --endpoint-mode dnsrr \\
+        docker service create -d --no-resolve-image --name proxy --network blog_default-overlay --endpoint-mode dnsrr \\
           --stop-signal KILL "$(docker images -q --no-trunc box)" sleep 1d
         echo 'x-needed: ${UNSET:?}' >>blog/compose.yaml
         """);
     assertThat(server.shell(wayBack(output)))
-        .contains("keep the network blog-default, which proxy uses");
+        .contains("keep the network blog_default-overlay, which proxy uses");
     server.shell("docker service rm proxy; sed -i '$d' blog/compose.yaml");
 
     assertThat(server.shell("docker exec blog_db_1 cat /var/lib/db/table"))
         .isEqualTo("first\nsecond");
     assertThat(server.shell("docker volume ls; docker stack ls"))
-        .doesNotContain("blog-data", "\nblog ");
-    assertThat(server.shell("trivet volume ls --trash")).contains("blog-data");
+        .doesNotContain("blog_data-trivet", "\nblog ");
+    assertThat(server.shell("trivet volume ls --trash")).contains("blog_data-trivet");
     assertThat(server.shell("docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' blog_db_1"))
         .isEqualTo("always");
-    assertThat(server.shell("trivet volume create blog-data; ! trivet swarm adopt blog --yes"))
-        .contains("the volume blog-data exists already");
+    assertThat(
+            server.shell("trivet volume create blog_data-trivet; ! trivet swarm adopt blog --yes"))
+        .contains("the volume blog_data-trivet exists already");
     assertThat(server.shell("docker ps -qf label=com.docker.compose.project=blog | wc -l"))
         .isEqualTo("3");
   }
@@ -198,7 +199,7 @@ final class AdoptionIT {
     assertThat(
             server.shell("docker service inspect -f '{{json .Spec}}' wiki_app; trivet volume ls"))
         .contains("wiki_data")
-        .doesNotContain("wiki-data");
+        .doesNotContain("wiki_data-trivet");
   }
 
   /** With spares, the task of any slot may be the one that runs. */

@@ -91,7 +91,7 @@ final class ComposeVersionsIT {
     assertThat(plan.obstacles()).isEmpty();
     assertThat(plan.volumes())
         .map(Plan.Volume::name)
-        .containsExactly("myblog-db", "myblog-site", "myblog-data");
+        .containsExactly("myblog_db", "myblog_site", "myblog_data-trivet");
     assertThat(file.path())
         .content()
         .doesNotContain("secret-")

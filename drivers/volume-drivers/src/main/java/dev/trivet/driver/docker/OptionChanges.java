@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  * that was removed returns to its default.
  */
 final class OptionChanges {
-  private static final String STACK_LABEL = "com.docker.stack.namespace";
 
   private OptionChanges() {}
 
@@ -41,13 +40,15 @@ final class OptionChanges {
   /**
    * The update for a container that starts; empty if its options are the recorded ones.
    *
-   * @throws TrivetException if an option is invalid, or the volume cannot take its new value
+   * @throws TrivetException if an option is invalid, the volume cannot take its new value, or it is
+   *     another stack's
    */
   static Optional<UpdateVolume> forNewContainer(VolumeRecord volume, MountSpec mount) {
     Optional<Map<String, String>> recorded = recorded(volume, mount);
     if (recorded.filter(mount.driverOptions()::equals).isPresent()) {
       return Optional.empty();
     }
+    StackClaims.requireOwn(volume, stackOf(mount));
     DriverOptions wanted = DriverOptions.of(mount.driverOptions());
     DriverOptions before = recorded.flatMap(OptionChanges::parse).orElse(DriverOptions.NONE);
     if (recorded.isPresent()) {
@@ -178,7 +179,7 @@ final class OptionChanges {
   }
 
   private static String stackOf(MountSpec mount) {
-    return mount.volumeLabels().getOrDefault(STACK_LABEL, "");
+    return mount.volumeLabels().getOrDefault(StackClaims.STACK_LABEL, "");
   }
 
   private static Optional<Map<String, String>> recorded(VolumeRecord volume, MountSpec mount) {

@@ -107,6 +107,9 @@ final class VolumeDriver {
           + " in other services; containers that must write together need the option shared, and"
           + " replicas that are to wait the option spares";
     }
+    if (StackClaims.isRejection(failure)) {
+      return "change the stack's file, and deploy it again";
+    }
     if (code == ErrorCode.PRECONDITION_FAILED) {
       return "stop the other writer first; or read the container's own files with 'docker export',"
           + " and the volume's with 'trivet volume files cp'";
@@ -181,7 +184,7 @@ final class VolumeDriver {
               deadline,
               "mounting volume " + name,
               () -> {
-                options.applyStartingTasks(name);
+                options.applyStartingTasks(name, writers);
                 return true;
               });
     }

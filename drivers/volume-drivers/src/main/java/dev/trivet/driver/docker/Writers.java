@@ -75,6 +75,15 @@ final class Writers {
         .map(ContainerSummary::name);
   }
 
+  /**
+   * Those of the volume's new containers that meet a condition, and that Docker is starting now.
+   */
+  List<ContainerSummary> starting(String volume, Predicate<ContainerSummary> condition) {
+    return containersOf(volume).stream()
+        .filter(each -> !each.hasStarted() && condition.test(each) && !isIdle(each))
+        .toList();
+  }
+
   /** The other volumes of the containers that have this one and do not run. */
   Set<String> volumesBeside(String volume) {
     try {

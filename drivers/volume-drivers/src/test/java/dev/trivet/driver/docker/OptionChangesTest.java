@@ -63,14 +63,31 @@ final class OptionChangesTest {
   }
 
   @Test
-  void anUnchangedFileAndAnotherStackUndoNothing() {
+  void anUnchangedFileAndAServiceOutsideAStackUndoNothing() {
     VolumeRecord volume = recorded("quota:1k shared:true");
 
     assertThat(OptionChanges.forNewContainer(volume, mount("shop", "shared:true quota:1k")))
         .isEmpty();
-    assertThat(OptionChanges.forNewContainer(volume, mount("tools", "uid:5")))
+    assertThat(OptionChanges.forNewContainer(volume, mount("", "uid:5")))
         .map(OptionChangesTest::settings)
         .hasValue("");
+  }
+
+  @Test
+  void aSecondStackIsRejectedUnlessItHasSharedTheVolumeBefore() {
+    VolumeRecord volume = recorded("");
+    MountSpec staging = mount("staging", "");
+
+    assertThatThrownBy(() -> OptionChanges.forNewContainer(volume, staging))
+        .hasMessageContainingAll("belongs to the stack shop", "external: true");
+
+    VolumeRecord shared =
+        volume.toBuilder()
+            .addStackOptions(
+                OptionChanges.forOldContainer(volume, staging).orElseThrow().getStackOptions())
+            .build();
+    assertThat(OptionChanges.forNewContainer(shared, mount("staging", "quota:1k"))).isPresent();
+    assertThat(OptionChanges.forNewContainer(shared, mount("shop", "quota:1k"))).isPresent();
   }
 
   @Test

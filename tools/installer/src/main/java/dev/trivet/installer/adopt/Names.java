@@ -25,6 +25,11 @@ final class Names {
     return candidate;
   }
 
+  /** A key of the stack file: the old one if it is free, or else with a suffix. */
+  static String newKey(String key, String suffix, Predicate<String> isTaken) {
+    return isTaken.test(key) ? unused(key + "-" + suffix, "-", isTaken) : key;
+  }
+
   static String quote(Object word) {
     String text = word.toString();
     return text.matches("[\\w./:=@-]+") ? text : "'" + text.replace("'", "'\\''") + "'";

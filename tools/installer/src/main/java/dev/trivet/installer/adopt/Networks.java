@@ -3,6 +3,7 @@ package dev.trivet.installer.adopt;
 import dev.trivet.docker.http.Json;
 import dev.trivet.installer.compose.ComposeProject;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -63,12 +64,12 @@ final class Networks {
     Json joined = Json.object();
     boolean hasAliases = false;
     for (String key : keys.isEmpty() ? List.of("default") : keys) {
-      define(key);
+      String newKey = define(key);
       Set<String> aliases = new LinkedHashSet<>(declared.texts(key, "aliases"));
       aliases.addAll(otherNames(service));
       aliases.remove(service.name);
       hasAliases |= !aliases.isEmpty();
-      joined.put(key, aliases.isEmpty() ? Json.object() : Map.of("aliases", aliases));
+      joined.put(newKey, aliases.isEmpty() ? Json.object() : Map.of("aliases", aliases));
       declared.fields(key).keySet().stream()
           .filter(setting -> !setting.equals("aliases"))
           .forEach(setting ->
@@ -94,7 +95,8 @@ final class Networks {
         .toList();
   }
 
-  private void define(String key) {
+  /** Returns its key in the stack file. */
+  private String define(String key) {
     Json declared = project.model().at("networks", key);
     String name = project.nameOf("networks", key);
     if (project.isExternal("networks", key)) {
@@ -107,22 +109,36 @@ final class Networks {
     } else if (project.isStack()) {
       definitions.put(key, declared.has() ? declared.copy() : Json.object());
     } else if (declared.text("driver").matches("|bridge|overlay")) {
-      definitions.put(key, overlay(key, declared));
+      String newKey = keyOfOverlay(key);
+      definitions.put(newKey, overlay(key, declared));
+      return newKey;
     } else {
       findings.obstacle(
           "the network %s has the driver %s, which does not connect servers",
           key, declared.text("driver"));
     }
+    return key;
   }
 
-  /** The old network keeps its name and its addresses for the way back. */
+  /**
+   * The network has no fixed name, so each stack of this file gets its own. The old network keeps
+   * its name and its addresses for the way back.
+   */
+  private String keyOfOverlay(String key) {
+    Set<String> declared = new HashSet<>(project.model().fields("networks").keySet());
+    declared.add(key);
+    return Names.newKey(
+        key,
+        "overlay",
+        candidate ->
+            (!candidate.equals(key) && declared.contains(candidate))
+                || declared.stream()
+                    .anyMatch(
+                        old -> project.nameOf("networks", old).equals(stack + "_" + candidate)));
+  }
+
   private Json overlay(String key, Json declared) {
-    String old = project.nameOf("networks", key);
-    Json network =
-        Json.object()
-            .put("name", Names.unused(stack + "-" + key, "-", old::equals))
-            .put("driver", "overlay")
-            .put("attachable", true);
+    Json network = Json.object().put("driver", "overlay").put("attachable", true);
     if (declared.flag("internal")) {
       network.put("internal", true);
     }

@@ -187,6 +187,9 @@ final class Storage {
     } else {
       definition.put("external", true);
     }
+    if (!definition.has("external") && name.equals(nameInStack(key))) {
+      definition.remove("name");
+    }
     definitions.put(key, definition);
     if (driver.equals(Deployment.DRIVER) && !mount.isReadOnly()) {
       writers.computeIfAbsent(name, _ -> new LinkedHashSet<>()).add(service);
@@ -266,26 +269,30 @@ final class Storage {
     return names != null && names.length > 0;
   }
 
-  /** Docker prefers a local volume to a Trivet volume of the same name, so the name is new. */
+  /**
+   * The volume has no fixed name, so each stack of this file gets its own. Docker prefers a local
+   * volume to a Trivet volume of the same name, so the key must not give the name of an old one.
+   */
   private NewVolume create(Data data) {
-    String slug = Names.slug(data.key());
+    Set<String> declared = project.model().fields("volumes").keySet();
     String key =
-        Names.unused(
-            slug,
-            "-",
-            candidate ->
-                definitions.has(candidate)
-                    || (!candidate.equals(data.key())
-                        && project.model().fields("volumes").containsKey(candidate)));
-    String name =
-        Names.unused(
-            choices.stack() + "-" + key,
-            ".",
-            candidate ->
-                inventory.volumes().containsKey(candidate)
-                    && !inventory.volumes().get(candidate).driver().equals(Deployment.DRIVER));
-    definitions.put(key, Json.object().put("driver", Deployment.DRIVER).put("name", name));
-    return new NewVolume(key, name, data);
+        Names.newKey(
+            Names.slug(data.key()),
+            "trivet",
+            candidate -> {
+              String name = nameInStack(candidate);
+              DockerVolume found = inventory.volumes().get(name);
+              return definitions.has(candidate)
+                  || (!candidate.equals(data.key()) && declared.contains(candidate))
+                  || declared.stream().anyMatch(old -> project.nameOf("volumes", old).equals(name))
+                  || (found != null && !found.driver().equals(Deployment.DRIVER));
+            });
+    definitions.put(key, Json.object().put("driver", Deployment.DRIVER));
+    return new NewVolume(key, nameInStack(key), data);
+  }
+
+  private String nameInStack(String key) {
+    return choices.stack() + "_" + key;
   }
 
   private void pin(Draft service, Mount mount, Json item, String label) {

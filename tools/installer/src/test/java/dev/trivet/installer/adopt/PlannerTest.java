@@ -66,16 +66,16 @@ final class PlannerTest {
     assertThat(plan.volumes())
         .containsExactly(
             new Plan.Volume(
-                "blog-data", directory.resolve("blog_data"), false, false, Set.of("app")),
+                "blog_data-trivet", directory.resolve("blog_data"), false, false, Set.of("app")),
             new Plan.Volume(
-                "blog-uploads", directory.resolve("uploads"), false, false, Set.of("app")),
+                "blog_uploads", directory.resolve("uploads"), false, false, Set.of("app")),
             new Plan.Volume(
-                "blog-app-cache", directory.resolve(ANONYMOUS), false, false, Set.of("app")));
+                "blog_app-cache", directory.resolve(ANONYMOUS), false, false, Set.of("app")));
     assertThat(plan.document().at("services", "app", "volumes"))
         .isEqualTo(
             yaml(
                 """
-                - data:/data
+                - data-trivet:/data
                 - {type: volume, source: uploads, target: /uploads, volume: {nocopy: true}}
                 - /etc/localtime:/etc/localtime:ro
                 - app-cache:/cache
@@ -86,15 +86,15 @@ final class PlannerTest {
   }
 
   @Test
-  void aNewVolumeNeverHasTheNameOfALocalOne() {
-    localVolume("blog-data");
+  void aNewVolumeHasNeitherAFixedNameNorThatOfALocalOne() {
+    localVolume("blog_data");
+    localVolume("blog_data-trivet");
 
     Plan plan =
         plan(
-            "{services: {app: {image: app, volumes: ['data:/data']}}, volumes: {data: {name: blog-data}}}");
+            "{services: {app: {image: app, volumes: ['data:/data']}}, volumes: {data: {name: blog_data}}}");
 
-    assertThat(plan.document().at("volumes"))
-        .isEqualTo(yaml("data: {driver: trivet, name: blog-data.2}"));
+    assertThat(plan.document().at("volumes")).isEqualTo(yaml("data-trivet-2: {driver: trivet}"));
   }
 
   @Test
@@ -103,7 +103,7 @@ final class PlannerTest {
         plan(
             "services: {app: {image: app, volumes: ['/nowhere/docker-volumes/gallery/photos:/p']}}");
 
-    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog-gallery-photos");
+    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog_gallery-photos");
   }
 
   @Test
@@ -366,9 +366,11 @@ final class PlannerTest {
         .isEqualTo(
             yaml(
                 "[{target: 53, published: 53, protocol: udp, mode: host}, {target: 80, published: 8080, mode: host}]"));
-    assertThat(plan.document().texts("services", "app", "networks", "default", "aliases"))
+    assertThat(plan.document().texts("services", "app", "networks", "default-overlay", "aliases"))
         .containsExactly("front");
-    assertThat(plan.document().text("networks", "default", "driver_opts", Networks.MTU_OPTION))
+    assertThat(plan.document().has("networks", "default-overlay", "name")).isFalse();
+    assertThat(
+            plan.document().text("networks", "default-overlay", "driver_opts", Networks.MTU_OPTION))
         .isEqualTo("1450");
     assertThat(String.join("\n", plan.notes()))
         .contains(
@@ -385,8 +387,7 @@ final class PlannerTest {
 
     assertThat(plan.volumes()).isEmpty();
     assertThat(plan.obstacles()).isEmpty();
-    assertThat(plan.document().at("volumes"))
-        .isEqualTo(yaml("data: {name: blog_data, driver: local}"));
+    assertThat(plan.document().at("volumes")).isEqualTo(yaml("data: {driver: local}"));
     assertThat(plan.document().texts("services", "app", "deploy", "placement", "constraints"))
         .containsExactly("node.id == id1");
     assertThat(plan(project, "dta").obstacles()).singleElement().asString().contains("dta");
@@ -404,7 +405,7 @@ final class PlannerTest {
               nas: {driver_opts: {type: cifs, o: "password=hunter2", device: //nas/x}}
             """);
 
-    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog-site");
+    assertThat(plan.volumes()).map(Plan.Volume::name).containsExactly("blog_site");
     assertThat(plan.document().text("volumes", "site", "driver_opts", "sharing"))
         .isEqualTo("delegated");
     assertThat(plan.document().toString()).contains("STACK_NAS_O").doesNotContain("hunter2");

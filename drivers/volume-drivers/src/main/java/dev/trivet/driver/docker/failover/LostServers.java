@@ -169,7 +169,7 @@ public final class LostServers implements EvictionSteps.Probes, AutoCloseable {
   }
 
   /** Throws {@link StatusRuntimeException} unless a cluster with a quorum responds. */
-  Map<String, Footprint> readFootprints() {
+  public Map<String, Footprint> readFootprints() {
     return ServicesGrpc.newBlockingStub(cluster)
         .withDeadlineAfter(CLUSTER_TIMEOUT)
         .listFootprints(FootprintsRequest.newBuilder().setNeedsQuorum(true).build())
