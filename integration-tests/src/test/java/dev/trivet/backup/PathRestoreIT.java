@@ -228,8 +228,42 @@ final class PathRestoreIT {
             line -> assertThat(line).endsWith(" notes@late:/dir/file"));
     assertThat(node.attempt("volume files history notes:dir/file").err())
         .contains("backups are not searched");
+    assertThat(node.run("volume files history notes:dir -o value" + own).lines())
+        .containsExactly("notes:/dir", "notes@late:/dir", "notes@" + monday + ":/dir");
     assertFails(node.attempt("volume files history notes:never" + own), 3, "no version");
     assertFails(offline("backup ls"), 2, "backup.env");
+  }
+
+  @Test
+  void aTimeChoosesTheNewestSnapshotOrBackupBeforeItAndDiffListsTheChanges() throws IOException {
+    String own = " --repo " + directory.resolve("times");
+    Path local = directory.resolve("timed");
+    node.importFiles("diary", "day", "monday", "old/file", "x", "same", "x");
+    String backup = node.run("backup create --no-encryption -o value" + own);
+    var _ = node.run("volume files cp " + Files.writeString(local, "sunday") + " diary:/day");
+    var _ = node.run("volume snapshot create diary later");
+    var _ = node.run("volume files rm -r diary:/old");
+    var _ = node.run("volume files cp " + local + " diary:/new");
+
+    assertThat(node.attempt("volume files ls diary@2999-01-01T14:00:/old" + own).err())
+        .contains("using the snapshot later");
+    assertFails(
+        node.attempt("volume files ls diary@yesterday" + own), 3, "no snapshot or backup before");
+    assertThat(node.attempt("volume clone diary@latest diary-copy").err())
+        .contains("using the snapshot later");
+    assertThat(node.run("volume files diff diary@" + backup + " diary" + own).lines())
+        .containsExactlyInAnyOrder("changed     /day", "added       /new", "removed     /old/");
+    assertThat(node.run("volume files diff diary@latest diary-copy")).isEmpty();
+
+    var _ = node.run("volume snapshot rm diary@later");
+    assertThat(node.attempt("volume files ls diary@latest" + own).err())
+        .contains("using the backup " + backup);
+    assertFails(
+        node.attempt("backup restore yesterday --volume diary --as d" + own),
+        3,
+        "no backup before");
+    var _ = node.run("backup restore diary@" + backup + ":/old" + own);
+    assertThat(node.files("diary")).containsEntry("old/file", "x").containsEntry("day", "sunday");
   }
 
   @Test

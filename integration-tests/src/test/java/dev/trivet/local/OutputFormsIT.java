@@ -141,6 +141,11 @@ final class OutputFormsIT {
               "volume files history",
               "in-@:file",
               "in-[0-9]+:/file\n"),
+          Use.after(
+              "volume create in-@;volume files cp FILE in-@:;volume create no-@",
+              "volume files diff",
+              "no-@ in-@",
+              "/file\n"),
           Use.of("volume files du", "kept", "[0-9]+\n"),
           Use.of("df", "", "[0-9]+\n"),
           Use.of("top", "", "(?s).*"),

@@ -75,7 +75,7 @@ final class GettingBackIT {
         inside a_db 'echo second >/data/table; busybox sync /data/table'
         inside a_web 'echo second >/www/up/photo'
         """);
-    String untouched = "specs a_db a_web a_cron | sha256sum; docker ps -qf name=a_proxy";
+    String untouched = "specs a_db a_web a_cron a_proxy | sha256sum";
     String before = shell(untouched);
     String containers = shell("docker ps -qf name=^a_");
 
@@ -85,7 +85,7 @@ final class GettingBackIT {
     assertThat(shell("docker ps -qf name=^a_")).isEqualTo(containers);
 
     assertThat(shell("trivet swarm restore a --snapshot good --yes"))
-        .contains("trivet swarm restore a --trash --volume a_data --volume a_files");
+        .contains("trivet swarm restore a --trash", "stop a_proxy");
     assertThat(contents("a")).isEqualTo("first\nfirst");
     assertThat(shell("trivet volume snapshot ls a_data -o value")).contains("good");
     assertThat(shell(untouched)).isEqualTo(before);
@@ -123,19 +123,19 @@ final class GettingBackIT {
 
     // Another mount keeps the restore waiting. The second run is killed there.
     shell("docker run -d --name reader --network none -v b_files:/files box sleep 1d");
-    assertThat(shell("! trivet swarm restore b --backup latest --yes --wait-timeout 8"))
+    assertThat(shell("! trivet swarm restore b --backup latest --data-only --yes --wait-timeout 8"))
         .contains("b_files is mounted by", "no volume was changed");
     assertThat(shell("specs b_db b_web b_cron")).isEqualTo(before);
     shell(
         """
-        trivet swarm restore b --backup latest --yes >killed.log 2>&1 &
+        trivet swarm restore b --backup latest --data-only --yes >killed.log 2>&1 &
         until specs b_web | grep -q trivet.restore; do kill -0 $!; sleep 0.1; done
         kill -KILL $!
         docker rm -f reader
         trivet backup create --repo /srv/b
         """);
 
-    assertThat(shell("trivet swarm restore b --backup latest --yes"))
+    assertThat(shell("trivet swarm restore b --backup latest --data-only --yes"))
         .contains("continue the interrupted restore")
         .doesNotContain("fetch");
     assertThat(contents("b")).isEqualTo("first\nfirst");

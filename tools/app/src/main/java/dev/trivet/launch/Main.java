@@ -26,11 +26,14 @@ public final class Main {
           "snapshot",
           "standby follow",
           "swarm adopt",
+          "swarm clone",
+          "swarm drill",
           "swarm rebuild",
           "swarm restore",
           "volume export",
           "volume files cat",
           "volume files cp",
+          "volume files diff",
           "volume files history",
           "volume import");
 

@@ -211,6 +211,18 @@ public final class PathRestore implements AutoCloseable {
     }
   }
 
+  /** The same for a directory of another file system, such as that of a shared volume. */
+  public RestoreReport intoDirectory(BackupSummary backup, Path directory, PathCalls calls)
+      throws IOException {
+    try (SavedVolume volume = volumeOf(backup)) {
+      Copy copy = new Copy(backup, volume);
+      try (DirectoryWriter target =
+          new DirectoryWriter(directory, Keeps.EVERYTHING, calls, copy.notes)) {
+        return copy.into(target, /* isFresh= */ false);
+      }
+    }
+  }
+
   static DirectoryWriter writerTo(Path directory, Keeps keeps, CopyListener listener)
       throws IOException {
     ContainerFiles.requirePersistent(directory);

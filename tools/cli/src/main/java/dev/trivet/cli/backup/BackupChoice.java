@@ -8,6 +8,8 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -122,6 +124,29 @@ final class BackupChoice {
   private static BackupChoice ofAny(BackupListing listing, String cluster, long nowMillis) {
     return new BackupChoice(
         listing, cluster, nowMillis, new Wish("data", ErrorCode.BACKUP_NOT_FOUND, _ -> Fit.ALL));
+  }
+
+  /** The backups that are not newer than a time. A damaged one has its time only in its ID. */
+  static BackupListing upTo(BackupListing listing, Instant limit) {
+    return listing.toBuilder()
+        .clearBackups()
+        .clearDamagedIds()
+        .addAllBackups(
+            listing.getBackupsList().stream()
+                .filter(each -> !Instant.ofEpochMilli(each.getTakenMillis()).isAfter(limit))
+                .toList())
+        .addAllDamagedIds(
+            listing.getDamagedIdsList().stream()
+                .filter(id ->
+                    limit.equals(Instant.MAX)
+                        || id.split("-", 2)[0].compareTo(
+                                limit
+                                    .truncatedTo(ChronoUnit.SECONDS)
+                                    .toString()
+                                    .replaceAll("[-:]", ""))
+                            <= 0)
+                .toList())
+        .build();
   }
 
   /** That of the newest backup first. */

@@ -13,10 +13,12 @@ import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.restore.Times;
 import dev.trivet.proto.backup.BackupListing;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * BackupChoice}, and warns of what earlier backups have that the chosen one lacks.
  */
 final class BackupFinder {
-  private static final String LATEST = "latest";
+
   private static final int LISTED_MATCHES = 3;
 
   /** How many earlier backups are searched for the sake of a warning. */
@@ -75,13 +77,13 @@ final class BackupFinder {
   }
 
   /**
-   * The full ID for "latest", or for the beginning of an ID or of its part after the hyphen. Text
-   * that matches no backup is returned as it is.
+   * The full ID for "latest", a time, or for the beginning of an ID or of its part after the
+   * hyphen. Text that matches no backup is returned as it is.
    */
   String idOf(String argument) {
     String text = argument.strip();
-    if (text.equalsIgnoreCase(LATEST)) {
-      return noted(BackupChoice.latest(listing.get(), System.currentTimeMillis())).getId();
+    if (Times.isTime(text)) {
+      return noted(BackupChoice.latest(listingFor(text), System.currentTimeMillis())).getId();
     }
     List<String> matches =
         repository.backupIds().stream()
@@ -107,7 +109,9 @@ final class BackupFinder {
     if (target.equals(Target.EVERYTHING)) {
       return isNamed(argument)
           ? named(argument)
-          : noted(BackupChoice.newestOfAnother(listing.get(), cluster, System.currentTimeMillis()));
+          : noted(
+              BackupChoice.newestOfAnother(
+                  listingFor(argument), cluster, System.currentTimeMillis()));
     }
     return holding(argument, target, _ -> Fit.ALL);
   }
@@ -186,7 +190,7 @@ final class BackupFinder {
         };
     return noted(
         BackupChoice.choose(
-            listing.get(),
+            listingFor(argument),
             cluster,
             System.currentTimeMillis(),
             named,
@@ -283,7 +287,36 @@ final class BackupFinder {
   }
 
   private static boolean isNamed(String argument) {
-    return !argument.isBlank() && !argument.strip().equalsIgnoreCase(LATEST);
+    return !argument.isBlank() && !Times.isTime(argument);
+  }
+
+  /** The backups that an argument chooses among: for a time, those up to it. */
+  private BackupListing listingFor(String argument) {
+    Instant limit = Times.limitOf(argument, Times.localClock()).orElse(Instant.MAX);
+    if (limit.equals(Instant.MAX)) {
+      return listing.get();
+    }
+    BackupListing earlier = BackupChoice.upTo(listing.get(), limit);
+    if (earlier.getBackupsCount() == 0) {
+      throw ErrorCode.BACKUP_NOT_FOUND.exception(
+          "the repository has no backup" + Times.describe(limit));
+    }
+    return earlier;
+  }
+
+  /**
+   * Whether a backup between two times fits. Those of another cluster count if this one has none up
+   * to the second.
+   */
+  boolean hasAny(Instant after, Instant limit, Predicate<BackupSummary> fits) {
+    List<BackupSummary> earlier = BackupChoice.upTo(listing.get(), limit).getBackupsList();
+    boolean hasOwn = earlier.stream().anyMatch(each -> each.getClusterId().equals(cluster));
+    return earlier.reversed().stream()
+        .filter(each ->
+            (!hasOwn || each.getClusterId().equals(cluster))
+                && Instant.ofEpochMilli(each.getTakenMillis()).isAfter(after))
+        .limit(BackupChoice.MAX_SEARCHED)
+        .anyMatch(fits);
   }
 
   private BackupSummary named(String argument) {

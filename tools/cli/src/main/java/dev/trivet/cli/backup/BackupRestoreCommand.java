@@ -11,12 +11,14 @@ import dev.trivet.backup.repository.Sections;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.ExcludeOption;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.client.ByteSize;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
+import dev.trivet.installer.restore.Times;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
@@ -42,7 +44,8 @@ final class BackupRestoreCommand extends ClientAction {
   @Parameters(
       arity = "0..1",
       paramLabel = "ID",
-      description = "An ID or its start. Default, or 'latest': the newest suitable backup.")
+      description =
+          "An ID or its start, a time, or an address from 'volume files history'. Default, or 'latest': the newest suitable backup.")
   private String id = "";
 
   @Option(names = "--volume", paramLabel = "NAME", description = "Restore only this volume.")
@@ -65,6 +68,9 @@ final class BackupRestoreCommand extends ClientAction {
 
   @Override
   protected void run() {
+    if (id.contains("@")) {
+      takeAddress();
+    }
     RestoreTransfer.Target target = target();
     boolean hasPaths = !files.paths().isEmpty();
     files.requireSuitable(target.kind());
@@ -110,6 +116,25 @@ final class BackupRestoreCommand extends ClientAction {
       requireComplete(report, repository);
       RestoreLosses.requireNoFailure(report);
     }
+  }
+
+  /** The argument VOLUME@ID:PATH stands for the ID with --volume and --path. */
+  private void takeAddress() {
+    FileAddress address = FileAddress.parse(id);
+    if (!Repository.isId(address.state()) && !Times.isTime(address.state())) {
+      throw new CommandFailure(
+          ErrorCode.INVALID_ARGUMENT.exception(
+              address.volume() + " is a snapshot, and this command reads only the repository"),
+          "give the same address to 'trivet swarm restore', or to 'trivet volume files cp -r'");
+    }
+    if (volume != null && !volume.strip().equals(address.name())) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("--volume and the address name different volumes");
+    }
+    if (!id.strip().equals(address.volume())) {
+      files.add(address.path());
+    }
+    volume = address.name();
+    id = address.state();
   }
 
   /** A copy of a cluster must not send the original's heartbeat, or run its services unasked. */

@@ -6,6 +6,7 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.proto.backup.Section;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -45,6 +46,11 @@ final class PathOptions implements CommandScoped {
           "--overwrite and --skip-existing need --path or --to; '--path /' is all files of the volume");
     }
     return directory == null ? List.of() : List.of("/");
+  }
+
+  /** Takes a path as if it had been given. */
+  void add(String path) {
+    paths = Stream.concat(namedPaths().stream(), Stream.of(path)).toList();
   }
 
   /** Those of {@link #paths} that the user has given. */

@@ -1,8 +1,10 @@
 package dev.trivet.cli.backup;
 
+import com.google.common.collect.Maps;
 import dev.trivet.backup.LostData;
 import dev.trivet.backup.PathRestore;
 import dev.trivet.backup.RestoreTransfer;
+import dev.trivet.backup.format.SavedIndex;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.client.ByteSize;
@@ -11,15 +13,21 @@ import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.restore.Backups;
 import dev.trivet.installer.restore.Redeployment;
+import dev.trivet.localio.FileErrors;
+import dev.trivet.nio.TrivetFileSystems;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.backup.RestoreReport;
 import dev.trivet.proto.backup.Section;
 import dev.trivet.proto.backup.SectionIndex;
 import dev.trivet.proto.definitions.SavedSwarm;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** A repository, for {@code trivet swarm restore}, {@code redeploy} and {@code rebuild}. */
@@ -116,18 +124,47 @@ public final class ServiceBackups implements Backups {
   }
 
   @Override
-  public String choose(String id, List<String> volumes, List<String> paths) {
-    if (!paths.isEmpty()) {
-      try (PathRestore restore = pathRestore(volumes.getFirst(), paths)) {
-        return finder.withPaths(id, target(volumes.getFirst(), ""), restore).getId();
-      }
+  public Content chooseWithPaths(String text, String volume, List<String> paths) {
+    try (PathRestore restore = pathRestore(volume, paths)) {
+      return contentOf(finder.withPaths(text, target(volume, ""), restore));
     }
+  }
+
+  @Override
+  public boolean hasAny(Instant after, Instant limit, Function<Content, List<String>> needed) {
+    return finder.hasAny(after, limit, each -> has(each, needed));
+  }
+
+  /** The newest backup up to a time that has a volume, also if it lacks some of its data. */
+  public BackupSummary withVolume(String time, String volume) {
+    return finder.with(time, "volume " + volume, each -> volumesOf(each).containsKey(volume));
+  }
+
+  private boolean has(BackupSummary backup, Function<Content, List<String>> needed) {
+    Content content = contentOf(backup);
+    return content.volumeBytes().keySet().containsAll(needed.apply(content));
+  }
+
+  private Content contentOf(BackupSummary backup) {
+    SavedIndex index = repository.openIndex(backup);
+    return new Content(
+        backup.getId(),
+        Instant.ofEpochMilli(backup.getTakenMillis()),
+        Map.copyOf(
+            Maps.transformValues(volumesOf(backup), each -> each.getSection().getSizeBytes())),
+        index.leftOut().stream()
+            .filter(each -> each.getKind() == Section.Kind.VOLUME)
+            .map(Section::getName)
+            .collect(Collectors.toSet()),
+        index.definitions().getSwarm());
+  }
+
+  @Override
+  public Content choose(String id, String what, Function<Content, List<String>> needed) {
     // All volumes come from one instant.
-    BackupSummary backup =
-        finder.with(
-            id,
-            String.join(" and ", volumes),
-            each -> volumesOf(each).keySet().containsAll(volumes));
+    BackupSummary backup = finder.with(id, what, each -> has(each, needed));
+    Content content = contentOf(backup);
+    List<String> volumes = needed.apply(content);
     volumesOf(backup)
         .forEach((name, section) -> {
           if (volumes.contains(name) && section.getLostTotal() > 0) {
@@ -140,7 +177,7 @@ public final class ServiceBackups implements Backups {
     finder.warnOfNamesakes(id, backup, volumes);
     finder.warnOfEmptied(
         backup, each -> each.getKind() == Section.Kind.VOLUME && volumes.contains(each.getName()));
-    return backup.getId();
+    return content;
   }
 
   @Override
@@ -165,13 +202,31 @@ public final class ServiceBackups implements Backups {
   }
 
   @Override
-  public void restorePaths(TrivetClient client, String id, String volume, List<String> paths) {
+  public void restorePaths(
+      TrivetClient client, String id, String volume, List<String> paths, String target) {
     try (PathRestore restore = pathRestore(volume, paths)) {
-      RestoreReport report = restore.intoVolume(repository.summary(id), client, volume);
+      BackupSummary backup = repository.summary(id);
+      RestoreReport report =
+          client.volumes().get(target).getShared()
+              ? intoShared(restore, backup, client, target)
+              : restore.intoVolume(backup, client, target);
       repository
           .progress()
           .note("restored %d files of %s".formatted(report.getRestoredFiles(), volume));
       ofPaths = report;
+    }
+  }
+
+  /** Only the {@code java.nio} provider can join the mounts of a shared volume. */
+  private static RestoreReport intoShared(
+      PathRestore restore, BackupSummary backup, TrivetClient client, String target) {
+    try (FileSystem files =
+        TrivetFileSystems.open(
+            client, target, Map.of("holder", "trivet swarm restore", "reopen", false))) {
+      return restore.intoDirectory(backup, files.getPath("/"), new ProviderCalls(files));
+    } catch (IOException e) {
+      throw ErrorCode.LOCAL_IO.exception(
+          "cannot write to " + target + ": " + FileErrors.describe(e), e);
     }
   }
 

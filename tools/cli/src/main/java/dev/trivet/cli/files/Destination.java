@@ -2,6 +2,7 @@ package dev.trivet.cli.files;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.trivet.cli.backup.ProviderCalls;
 import dev.trivet.localio.PathCalls;
 import dev.trivet.localio.PendingFiles;
 import dev.trivet.localio.RawPaths;

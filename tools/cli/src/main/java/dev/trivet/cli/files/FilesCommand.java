@@ -2,6 +2,7 @@ package dev.trivet.cli.files;
 
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.StandardOutput;
@@ -31,7 +32,8 @@ import picocli.CommandLine.Parameters;
       FilesLsCommand.class,
       FilesDuCommand.class,
       FilesCpCommand.class,
-      FilesHistoryCommand.class
+      FilesHistoryCommand.class,
+      FilesDiffCommand.class
     })
 public final class FilesCommand {
   @Command(

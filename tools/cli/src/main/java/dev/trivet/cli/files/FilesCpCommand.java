@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
 import dev.trivet.cli.options.ExcludeOption;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;

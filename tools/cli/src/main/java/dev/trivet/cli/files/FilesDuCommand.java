@@ -3,6 +3,7 @@ package dev.trivet.cli.files;
 import com.google.common.base.CharMatcher;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.Table;
 import dev.trivet.client.ByteSize;
 import dev.trivet.errors.ErrorCode;

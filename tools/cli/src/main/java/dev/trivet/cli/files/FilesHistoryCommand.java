@@ -1,9 +1,14 @@
 package dev.trivet.cli.files;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import dev.trivet.backup.BackupFiles;
 import dev.trivet.backup.repository.Repository;
 import dev.trivet.cli.backup.RepositoryOptions;
 import dev.trivet.cli.options.ClientAction;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.CommandFailure;
 import dev.trivet.cli.output.Output;
 import dev.trivet.cli.output.Table;
@@ -17,7 +22,9 @@ import dev.trivet.proto.files.Attributes;
 import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.tree.FileSession;
 import dev.trivet.tree.SessionTree;
+import dev.trivet.tree.TreeEntry;
 import dev.trivet.tree.TreeFile;
+import dev.trivet.tree.TreeWalk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,10 +39,11 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "history",
-    description = "List the versions of a file in a volume, its snapshots and its backups.",
+    description =
+        "List the versions of a file or directory in a volume, its snapshots and its backups.",
     footer = {
       "The file may be deleted. Backups are searched if --repo is given.",
-      "'trivet volume files cp' gets a version back from its address. -o value prints the addresses.",
+      "'trivet swarm restore' and 'volume files cp' get a version back from its address. -o value prints the addresses.",
       "Example: trivet volume files history data:/config/app.yml"
     })
 final class FilesHistoryCommand extends ClientAction {
@@ -49,20 +57,14 @@ final class FilesHistoryCommand extends ClientAction {
 
   @Mixin private final RepositoryOptions backups = new RepositoryOptions();
 
-  @Parameters(paramLabel = "VOLUME:PATH", description = "The file.")
+  @Parameters(paramLabel = "VOLUME:PATH", description = "The file or directory.")
   private String argument = "";
 
-  /** Every write sets the change time, which many files share if one command has created them. */
-  private record Identity(
-      long inode, long changeTimeNanos, long modifyTimeNanos, long sizeBytes, int mode) {}
-
   /** Each with the address that was found first: the volume, a snapshot, and then a backup. */
-  private final Map<Identity, FileVersion.Builder> versions = new LinkedHashMap<>();
+  private final Map<HashCode, FileVersion.Builder> versions = new LinkedHashMap<>();
 
   /** The first failure that has kept a place from being searched. */
   private @Nullable TrivetException failure;
-
-  private boolean isDirectory;
 
   /** Why the cluster has no version; null if it has the volume. */
   private @Nullable TrivetException missingVolume;
@@ -89,11 +91,7 @@ final class FilesHistoryCommand extends ClientAction {
     if (failure != null) {
       throw failure.code().exception("the history is incomplete: " + failure.getMessage(), failure);
     }
-    if (versions.isEmpty() && isDirectory) {
-      throw new CommandFailure(
-          ErrorCode.IS_A_DIRECTORY.exception(address.path() + " is a directory"),
-          "name a file in it; 'trivet volume files ls' lists them");
-    }
+
     if (versions.isEmpty() && missingVolume != null) {
       throw new CommandFailure(
           ErrorCode.VOLUME_NOT_FOUND.exception(
@@ -179,21 +177,14 @@ final class FilesHistoryCommand extends ClientAction {
   private void add(TreeFile root, String source, String path, long millis, String cluster)
       throws IOException {
     FoundFile found = FoundFile.at(root, path, /* follows= */ true);
-    if (found.isDirectory()) {
-      isDirectory = true;
-      return;
-    }
     // This fails if a backup lacks the data, so that its address is not offered.
-    var _ = cluster.isEmpty() ? List.of() : found.file().data();
-    Attributes file = found.file().attributes();
+    var _ = cluster.isEmpty() || found.isDirectory() ? List.of() : found.file().data();
+    Content content = contentOf(found.file());
+    Attributes file =
+        found.file().attributes().toBuilder().setSizeBytes(content.sizeBytes()).build();
     FileVersion.Builder version =
         versions.computeIfAbsent(
-            new Identity(
-                file.getInode(),
-                file.getChangeTimeNanos(),
-                file.getModifyTimeNanos(),
-                file.getSizeBytes(),
-                file.getMode()),
+            content.digest(),
             _ ->
                 FileVersion.newBuilder()
                     .setAddress(source + ":" + FileNames.printable(found.path()))
@@ -203,6 +194,29 @@ final class FilesHistoryCommand extends ClientAction {
     if (version.getLastSeenMillis() != 0) {
       version.setLastSeenMillis(Math.max(millis, version.getLastSeenMillis()));
     }
+  }
+
+  /** A directory has another version when anything below it has, and the size of all its files. */
+  private record Content(HashCode digest, long sizeBytes) {}
+
+  private static Content contentOf(TreeFile top) throws IOException {
+    HashCode digest = HashCode.fromBytes(new byte[32]);
+    long sizeBytes = 0;
+    try (TreeWalk walk = new TreeWalk(top)) {
+      for (TreeEntry entry = walk.next(); entry != null; entry = walk.next()) {
+        Attributes file = entry.attributes();
+        // A temporary file changes the times of its directory.
+        Object version =
+            entry.isDirectory()
+                ? List.of(file.getMode(), file.getUid(), file.getGid())
+                : FileIdentity.of(file);
+        digest =
+            Hashing.combineUnordered(
+                List.of(digest, Hashing.sha256().hashString(version + entry.path(), UTF_8)));
+        sizeBytes += entry.isDirectory() ? 0 : file.getSizeBytes();
+      }
+    }
+    return new Content(digest, sizeBytes);
   }
 
   /** The newest first. */

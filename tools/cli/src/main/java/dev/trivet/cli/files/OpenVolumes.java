@@ -8,17 +8,22 @@ import dev.trivet.backup.repository.Repository;
 import dev.trivet.backup.repository.RepositoryLock;
 import dev.trivet.backup.storage.Storage;
 import dev.trivet.cli.backup.RepositoryOptions;
+import dev.trivet.cli.backup.ServiceBackups;
 import dev.trivet.cli.options.Connection;
+import dev.trivet.cli.options.FileAddress;
 import dev.trivet.cli.output.CommandFailure;
+import dev.trivet.cli.output.Output;
 import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.Errno;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.files.posix.ErrnoException;
+import dev.trivet.installer.restore.Times;
 import dev.trivet.localio.FileErrors;
 import dev.trivet.nio.TrivetFileSystems;
 import dev.trivet.proto.backup.BackupSummary;
 import dev.trivet.proto.log.VolumeRecord;
+import dev.trivet.proto.volumes.VolumeSnapshot;
 import dev.trivet.tree.FileSession;
 import dev.trivet.tree.SessionTree;
 import dev.trivet.tree.TargetVolume;
@@ -30,8 +35,13 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.FileSystem;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,24 +56,40 @@ final class OpenVolumes implements Closeable {
   private static final String HOLDER = "trivet volume files";
   private static final String COPY_HOLDER = HOLDER + " cp";
 
-  private final Connection connection;
+  private final Supplier<TrivetClient> cluster;
+  private final boolean hasEndpoints;
   private final RepositoryOptions backups;
   private final Map<String, FileSystem> byName = new HashMap<>();
   private final Map<String, FileSession> sessions = new HashMap<>();
   private final Map<String, BackupFiles.Tree> savedVolumes = new HashMap<>();
+
+  /** What each {@code VOLUME@TIME} stands for. */
+  private final Map<String, String> chosen = new HashMap<>();
+
   private final Closer closer = Closer.create();
 
   private @Nullable Repository repository;
   private @Nullable BackupFiles backupFiles;
 
-  private OpenVolumes(Connection connection, RepositoryOptions backups) {
-    this.connection = connection;
+  private OpenVolumes(
+      Supplier<TrivetClient> cluster, boolean hasEndpoints, RepositoryOptions backups) {
+    this.cluster = cluster;
+    this.hasEndpoints = hasEndpoints;
     this.backups = backups;
   }
 
   /** Runs a command's work, and gives the errors of volumes their codes. */
   static void use(Connection connection, RepositoryOptions backups, Work work) throws IOException {
-    try (OpenVolumes volumes = new OpenVolumes(connection, backups)) {
+    use(new OpenVolumes(connection::client, connection.hasEndpoints(), backups), work);
+  }
+
+  /** The same without a repository, for a command that has its client. */
+  static void use(TrivetClient client, Work work) throws IOException {
+    use(new OpenVolumes(() -> client, true, new RepositoryOptions()), work);
+  }
+
+  private static void use(OpenVolumes volumes, Work work) throws IOException {
+    try (volumes) {
       try {
         work.run(volumes);
       } catch (DirectoryIteratorException e) {
@@ -93,7 +119,7 @@ final class OpenVolumes implements Closeable {
   }
 
   TrivetClient client() {
-    return connection.client();
+    return cluster.get();
   }
 
   /** Null if the command has none. */
@@ -132,7 +158,8 @@ final class OpenVolumes implements Closeable {
    *
    * @param wantsContent whether the files that are listed will be read
    */
-  TreeFile root(String source, boolean wantsContent) {
+  TreeFile root(String given, boolean wantsContent) {
+    String source = chosen.computeIfAbsent(given, this::choose);
     String id = source.substring(source.indexOf('@') + 1);
     boolean mayBeBackup = source.contains("@") && Repository.isId(id);
     if (!savedVolumes.containsKey(source) && !sessions.containsKey(source)) {
@@ -159,6 +186,59 @@ final class OpenVolumes implements Closeable {
     return backup != null
         ? backup.root(wantsContent)
         : SessionTree.root(requireNonNull(sessions.get(source)), wantsContent);
+  }
+
+  /** For a time, the newest snapshot or backup up to it; any other source stays as it is. */
+  private String choose(String source) {
+    FileAddress address = new FileAddress(source, "/");
+    String time = address.state();
+    if (!Times.isTime(time)) {
+      return source;
+    }
+    Clock clock = Times.localClock();
+    Optional<VolumeSnapshot> snapshot = Optional.empty();
+    String clusterId = "";
+    try {
+      clusterId = backups.isGiven() ? client().cluster().status().getClusterId() : "";
+      snapshot = Times.choose(client().volumes().snapshots().list(address.name()), time, clock);
+    } catch (TrivetException e) {
+      if (!backups.isGiven()
+          || !(e.code() == ErrorCode.VOLUME_NOT_FOUND
+              || (e.code() == ErrorCode.UNREACHABLE && !hasEndpoints))) {
+        throw e;
+      }
+    }
+    if (snapshot.filter(each -> each.getName().equals(time)).isPresent()) {
+      return source;
+    }
+    Instant limit = Times.limitOf(time, clock).orElseThrow();
+    Instant taken =
+        snapshot.map(each -> Instant.ofEpochMilli(each.getCreatedMillis())).orElse(Instant.MIN);
+    Repository saved = repository();
+    ServiceBackups search = saved == null ? null : new ServiceBackups(saved, clusterId);
+    if (search != null && search.hasAny(taken, limit, _ -> List.of(address.name()))) {
+      BackupSummary backup = search.withVolume(time, address.name());
+      backups.note(
+          "using the backup %s of %s"
+              .formatted(backup.getId(), Output.time(backup.getTakenMillis())));
+      return address.name() + "@" + backup.getId();
+    }
+    String name =
+        snapshot
+            .orElseThrow(() ->
+                new CommandFailure(
+                    ErrorCode.SNAPSHOT_NOT_FOUND.exception(
+                        "%s has no %s%s"
+                            .formatted(
+                                address.name(),
+                                saved == null ? "snapshot" : "snapshot or backup",
+                                Times.describe(limit))),
+                    saved == null
+                        ? "to search the backups too, " + RepositoryOptions.HOW_TO_GIVE
+                        : "'trivet volume files history' lists what there is"))
+            .getName();
+    backups.note("using the snapshot %s of %s".formatted(name, Output.time(taken.toEpochMilli())));
+    return address.name() + "@" + name;
   }
 
   /** The file at an address. A link at its end is followed. */
@@ -208,7 +288,7 @@ final class OpenVolumes implements Closeable {
     return failure.code() == ErrorCode.VOLUME_IN_USE
         ? new CommandFailure(
             failure,
-            "stop what uses the volume; on a swarm, 'trivet swarm restore SERVICE --backup ID --path PATH' does that and puts a file back")
+            "stop what uses the volume; on a swarm, 'trivet swarm restore VOLUME@NAME:PATH' does that and puts a file back")
         : failure;
   }
 

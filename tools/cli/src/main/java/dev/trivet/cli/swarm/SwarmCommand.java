@@ -15,6 +15,8 @@ import picocli.CommandLine.Command;
       SwarmDrillCommand.class,
       SwarmUpgradeCommand.class,
       SwarmBackupCommand.class,
+      SwarmSnapshotCommand.class,
+      SwarmCloneCommand.class,
       SwarmRestoreCommand.class,
       SwarmRedeployCommand.class,
       SwarmRebuildCommand.class,

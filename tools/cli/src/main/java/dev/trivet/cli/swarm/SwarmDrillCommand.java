@@ -1,12 +1,14 @@
 package dev.trivet.cli.swarm;
 
-import dev.trivet.cli.options.LoginOptions;
-import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
+import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.copy.Openings;
+import dev.trivet.installer.copy.RestoreDrill;
+import dev.trivet.installer.copy.StackCopy;
+import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.drill.Drill;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,16 +16,20 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "drill",
-    description = "Move a service to each other server and back, and time its absence.",
+    description =
+        "Move a service to each other server and back, or prove that a stack starts from its backup.",
     footer = {
       "",
-      "The service gets its settings back, also when the command is interrupted. Exits with 7 if the service"
-          + " cannot move, or does not come back on a server.",
-      "Example: trivet swarm drill blog_db"
+      "A service gets its settings back, also when the command is interrupted. A stack keeps running, while an isolated copy of it starts and is removed again. Exits with 7 if the drill fails.",
+      "Example: trivet swarm drill blog_db",
+      "Example: trivet swarm drill blog --backup latest"
     })
-final class SwarmDrillCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "SERVICE", description = "A service with one replica, or with spares.")
-  private String service = "";
+final class SwarmDrillCommand extends SessionCommand {
+  @Parameters(
+      paramLabel = "NAME",
+      description =
+          "A service with one replica or with spares; or with --backup, --snapshot or --at, a stack.")
+  private String name = "";
 
   @Option(
       names = "--url",
@@ -39,15 +45,83 @@ final class SwarmDrillCommand implements Callable<Integer> {
           "Move it although it leaves data on its server. Swarm deletes anonymous volumes.")
   private boolean allowsLocalData;
 
+  @Mixin private final SourceOptions source = new SourceOptions();
+
+  @Option(
+      names = "--run",
+      paramLabel = "COMMAND",
+      description = "A shell command that must succeed in the stack's copy.")
+  private String command = "";
+
+  @Option(
+      names = "--in",
+      paramLabel = "SERVICE",
+      description = "The service in whose container it runs.")
+  private String commandService = "";
+
+  @Option(
+      names = "--ignore-memory",
+      description = "Start the copy even if the servers seem to lack the memory.")
+  private boolean ignoresMemory;
+
   @Mixin private final Confirmation confirmation = new Confirmation();
-  @Mixin private final SwarmOptions swarm = new SwarmOptions();
-  @Mixin private final Output output = new Output();
+  @Mixin private final SwarmRepository repository = new SwarmRepository();
 
   @Override
   public Integer call() {
-    try (SwarmSession session = swarm.open(output, new LoginOptions(), /* isDryRun= */ false)) {
+    SourceOptions.Choice choice = source.choice("");
+    choice.requireSuitableForCopy();
+    if (command.isBlank() != commandService.isBlank()) {
+      throw ErrorCode.INVALID_ARGUMENT.exception("give both --run and --in, or neither");
+    }
+    if (choice.isPresent()
+        ? !command.isBlank() || ignoresMemory
+        : !url.isBlank() || allowsLocalData) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "--url and --allow-local-data are for a service; --run and --ignore-memory are for a stack, with --backup, --snapshot or --at");
+    }
+    return choice.isPresent() ? move() : restore(choice);
+  }
+
+  private int restore(SourceOptions.Choice choice) {
+    StackCopy.Request request =
+        new StackCopy.Request(
+            choice.source(),
+            choice.volumes(),
+            choice.paths(),
+            Openings.NONE,
+            !ignoresMemory,
+            commandService.strip());
+    RestoreDrill.Check check = new RestoreDrill.Check(commandService.strip(), command.strip());
+    try (SwarmSession session = open(/* isDryRun= */ false);
+        ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
+      RestoreDrill drill = new RestoreDrill(session, cluster.client(), name.strip());
+      RestoreDrill.Result result =
+          drill.reporting(
+              request,
+              () ->
+                  choice.withStates(
+                      session,
+                      cluster,
+                      repository,
+                      output,
+                      states -> drill.prove(states, request, check)));
+      long seconds = Math.ceilDiv(result.took().toMillis(), 1000);
+      show(
+          Json.object().put("source", result.state().describe()).put("restore_seconds", seconds),
+          List.of(Long.toString(seconds)),
+          () ->
+              output.line(
+                  "%s has started from %s. The restore took %d s."
+                      .formatted(name.strip(), result.state().describe(), seconds)));
+      return 0;
+    }
+  }
+
+  private int move() {
+    try (SwarmSession session = open(/* isDryRun= */ false)) {
       List<Drill.Move> moves =
-          new Drill(session, new Drill.Request(service, url.strip(), allowsLocalData))
+          new Drill(session, new Drill.Request(name, url.strip(), allowsLocalData))
               .run(confirmation::require);
       output.show(
           () ->

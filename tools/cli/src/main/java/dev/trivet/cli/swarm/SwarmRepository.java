@@ -10,6 +10,7 @@ import dev.trivet.cli.output.ProgressBar;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.commands.ScheduledRepository;
 import dev.trivet.installer.deployment.ClusterConnection;
+import dev.trivet.installer.deployment.RepositoryServices;
 import dev.trivet.installer.deployment.SwarmSchedules;
 import dev.trivet.installer.deployment.SwarmSession;
 import java.util.ArrayList;
@@ -33,6 +34,11 @@ final class SwarmRepository {
     return repo.isGiven() && !repo.namesSchedule()
         ? use(this::open, session, id, output, work)
         : use(scheduled(session), session, id, output, work);
+  }
+
+  boolean isAvailable(SwarmSession session) {
+    return repo.isGiven()
+        || session.swarm().findService(RepositoryServices.Kind.BACKUP.serviceName()) != null;
   }
 
   /**

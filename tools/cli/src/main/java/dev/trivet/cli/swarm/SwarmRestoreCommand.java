@@ -1,16 +1,14 @@
 package dev.trivet.cli.swarm;
 
+import dev.trivet.cli.options.FileAddress;
+import dev.trivet.cli.output.Output;
 import dev.trivet.docker.http.Json;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.installer.deployment.ClusterConnection;
 import dev.trivet.installer.deployment.SwarmSession;
 import dev.trivet.installer.restore.ServiceRestore;
+import dev.trivet.installer.restore.Source;
 import dev.trivet.proto.log.VolumeRecord;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -18,56 +16,65 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "restore",
-    description = "Put earlier data under a service or stack. Its present state goes to the trash.",
-    footer = "Example: trivet swarm restore blog --backup latest")
+    description =
+        "Take a stack back to an earlier state, with its services; or only the data of a service, or some files.",
+    footer = {
+      "The present state goes to the trash. Files go into a shared volume while it is in use.",
+      "Example: trivet swarm restore blog --snapshot before-upgrade"
+    })
 final class SwarmRestoreCommand extends SessionCommand {
-  @Parameters(paramLabel = "NAME", description = "A service or a stack.")
-  private String target = "";
+  @Parameters(
+      paramLabel = "NAME",
+      description = "A stack, a service, or an address from 'trivet volume files history'.")
+  private String name = "";
 
-  @Option(names = "--snapshot", paramLabel = "NAME", description = "From this snapshot.")
-  private String snapshot = "";
-
-  @Option(names = "--backup", paramLabel = "ID", description = "From this backup, or 'latest'.")
-  private String backup = "";
+  @Mixin private final SourceOptions source = new SourceOptions();
 
   @Option(names = "--trash", description = "From the trash. This undoes a restore.")
   private boolean isFromTrash;
 
-  @Option(names = "--volume", paramLabel = "NAME", description = "Only these volumes.")
-  private List<String> volumes = List.of();
+  @Option(names = "--data-only", description = "Keep the stack's present services.")
+  private boolean keepsServices;
 
-  @Option(names = "--path", paramLabel = "PATH", description = "Only these files of the backup.")
-  private List<String> paths = List.of();
+  @Option(
+      names = "--keep-stopped",
+      description = "Start nothing. The same command without this option then starts the services.")
+  private boolean keepsStopped;
 
   @Mixin private final Confirmation confirmation = new Confirmation();
   @Mixin private final SwarmRepository repository = new SwarmRepository();
 
   @Override
   public Integer call() {
-    if (Stream.of(!snapshot.isBlank(), !backup.isBlank(), isFromTrash).filter(is -> is).count()
-        != 1) {
+    boolean isAddress = name.contains("@");
+    SourceOptions.Choice choice = source.choice(isAddress ? name : "");
+    if (choice.isPresent() != isFromTrash) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "give one of --snapshot NAME, --backup ID (or 'latest') and --trash");
+          "give one of --snapshot NAME, --backup ID (or 'latest'), --at TIME and --trash");
     }
-    if (!paths.isEmpty() && backup.isBlank()) {
+    if (isFromTrash && !choice.paths().isEmpty()) {
       throw ErrorCode.INVALID_ARGUMENT.exception(
-          "--path needs --backup; 'trivet volume files cp' copies from a snapshot");
+          "the trash gives back whole volumes, so --trash takes no --path");
     }
+    ServiceRestore.Request request =
+        new ServiceRestore.Request(
+            isAddress ? FileAddress.parse(name).name() : name.strip(),
+            choice.volumes(),
+            choice.paths(),
+            isFromTrash ? new Source(Source.Kind.TRASH, "") : choice.source(),
+            keepsServices,
+            keepsStopped);
     try (SwarmSession session = open(/* isDryRun= */ false);
         ClusterConnection cluster = ClusterConnection.loggedIn(session)) {
-      if (backup.isBlank()) {
-        report(restore(session, cluster, localSource()));
-        return 0;
-      }
-      return repository.use(
+      return choice.withStates(
           session,
           cluster,
+          repository,
           output,
-          backups -> {
+          states -> {
             report(
-                restore(
-                    session, cluster, new ServiceRestore.Backup(backups, backup.strip(), paths)));
-            backups.requireNoLostFiles();
+                new ServiceRestore(session, cluster.client(), states, request)
+                    .run(confirmation::require));
             return 0;
           });
     }
@@ -79,47 +86,23 @@ final class SwarmRestoreCommand extends SessionCommand {
             .put("source", result.source())
             .put("volumes", result.volumes())
             .put("services", result.services())
-            .put("trashed", result.trashed().stream().map(VolumeRecord::getName).toList());
+            .put("trashed", result.trashed().stream().map(VolumeRecord::getName).toList())
+            .put("way_back", result.wayBack());
     show(json, result.volumes(), () -> print(result));
-  }
-
-  private ServiceRestore.Source localSource() {
-    return isFromTrash
-        ? new ServiceRestore.Trash()
-        : new ServiceRestore.Snapshot(snapshot.substring(snapshot.indexOf('@') + 1).strip());
-  }
-
-  private ServiceRestore.Result restore(
-      SwarmSession session, ClusterConnection cluster, ServiceRestore.Source source) {
-    // Other commands write a snapshot as VOLUME@NAME.
-    String ofSnapshot = snapshot.substring(0, Math.max(0, snapshot.indexOf('@')));
-    List<String> wanted =
-        SwarmOptions.words(Stream.concat(volumes.stream(), Stream.of(ofSnapshot)).toList());
-    return new ServiceRestore(
-            session.swarm(),
-            cluster.client(),
-            session.progress(),
-            new ServiceRestore.Request(target.strip(), wanted, source))
-        .run(confirmation::require);
   }
 
   private void print(ServiceRestore.Result result) {
     output.line(
         "Restored %s from %s.".formatted(String.join(", ", result.volumes()), result.source()));
-    if (result.trashed().size() == result.volumes().size()) {
+    if (keepsStopped && !result.services().isEmpty()) {
+      output.line(
+          "The services are stopped. Deploy the stack, or run this command again without --keep-stopped.");
+    }
+    if (!result.trashed().isEmpty()) {
       output.line(
           "The replaced state is in the trash until %s. To go back to it:"
-              .formatted(
-                  Instant.ofEpochMilli(result.trashed().getFirst().getPurgeMillis())
-                      .truncatedTo(ChronoUnit.SECONDS)));
-      output.line(
-          result.volumes().stream()
-              .map(volume -> " --volume " + volume)
-              .collect(
-                  Collectors.joining(
-                      "", "  trivet swarm restore " + target.strip() + " --trash", "")));
-    } else {
-      result.trashed().forEach(each -> output.line("The trash has the replaced " + each.getName()));
+              .formatted(Output.time(result.trashed().getFirst().getPurgeMillis())));
+      output.line("  " + result.wayBack());
     }
   }
 }

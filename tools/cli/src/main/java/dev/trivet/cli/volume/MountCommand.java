@@ -63,6 +63,7 @@ public final class MountCommand extends ClientCall {
       if (!mayHide) {
         requireVacant();
       }
+      volume = SnapshotArgument.resolve(volume, client, output);
       if (mayCreate) {
         var _ = client.volumes().create(volume, 0, true);
       }

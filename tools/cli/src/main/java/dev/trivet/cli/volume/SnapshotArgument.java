@@ -1,6 +1,12 @@
 package dev.trivet.cli.volume;
 
+import dev.trivet.cli.options.FileAddress;
+import dev.trivet.cli.output.Output;
+import dev.trivet.client.TrivetClient;
 import dev.trivet.errors.ErrorCode;
+import dev.trivet.installer.restore.Times;
+import dev.trivet.proto.volumes.VolumeSnapshot;
+import java.time.Clock;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,6 +72,31 @@ record SnapshotArgument(List<String> volumes, String name) {
     return Arrays.stream(String.join(" ", arguments).split("[\\s,]+"))
         .filter(word -> !word.isEmpty())
         .toList();
+  }
+
+  /**
+   * Replaces a time in {@code VOLUME@TIME} by the newest snapshot up to it, and says which that is.
+   */
+  static String resolve(String source, TrivetClient client, Output output) {
+    FileAddress address = new FileAddress(source, "/");
+    String text = address.state();
+    if (!Times.isTime(text)) {
+      return source;
+    }
+    Clock clock = Times.localClock();
+    VolumeSnapshot snapshot =
+        Times.choose(client.volumes().snapshots().list(address.name()), text, clock)
+            .orElseThrow(() ->
+                ErrorCode.SNAPSHOT_NOT_FOUND.exception(
+                    address.name()
+                        + " has no snapshot"
+                        + Times.describe(Times.limitOf(text, clock).orElseThrow())));
+    if (!snapshot.getName().equals(text)) {
+      output.hint(
+          "using the snapshot %s of %s"
+              .formatted(snapshot.getName(), Output.time(snapshot.getCreatedMillis())));
+    }
+    return address.name() + "@" + snapshot.getName();
   }
 
   String fullName() {

@@ -44,7 +44,7 @@ final class VolumeCloneCommand extends ClientAction {
     CreateVolumeRequest request =
         CreateVolumeRequest.newBuilder()
             .setName(name)
-            .setFrom(source.strip())
+            .setFrom(SnapshotArgument.resolve(source.strip(), client(), output))
             .setQuotaBytes(Quantities.size("--quota", quota, output::hint))
             .setIfAbsent(ifAbsent)
             .build();

@@ -96,7 +96,7 @@ final class VolumeExportCommand extends ClientAction {
   private ArchiveSummary export(TrivetClient client, OutputStream out) throws IOException {
     return VolumeArchives.write(
         client,
-        source,
+        SnapshotArgument.resolve(source, client, output),
         excludes.ofTreePaths(),
         new BufferedOutputStream(out, BUFFER_BYTES),
         warning -> output.hint("warning: " + warning));

@@ -31,7 +31,11 @@ final class VolumeRollbackCommand extends ClientAction {
 
   @Override
   protected void run() {
-    SnapshotArgument target = SnapshotArgument.parse(arguments);
+    SnapshotArgument target =
+        SnapshotArgument.parse(
+            List.of(
+                SnapshotArgument.resolve(
+                    SnapshotArgument.parse(arguments).fullName(), client(), output)));
     String volume = target.volume();
     try {
       TrivetClient client = client();

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Watches the services of a stack that was just deployed. */
-final class Rollout {
+public final class Rollout {
   /** Without a health check, a task that is about to crash also counts as running. */
   private static final Duration STABLE = Duration.ofSeconds(5);
 
@@ -25,14 +25,14 @@ final class Rollout {
   private final Map<String, Long> runningSince = new HashMap<>();
 
   /** Watches those whose names pass the test. */
-  Rollout(SwarmSession session, String stack, Predicate<String> isAwaited) {
+  public Rollout(SwarmSession session, String stack, Predicate<String> isAwaited) {
     this.isAwaited = isAwaited;
     this.session = session;
     this.stack = stack;
   }
 
   /** Empty once every service runs, or as a job has ended. */
-  List<String> problems() {
+  public List<String> problems() {
     return OldContainers.servicesOf(session, stack).stream()
         .filter(service -> isAwaited.test(service.name()))
         .flatMap(this::problemOf)

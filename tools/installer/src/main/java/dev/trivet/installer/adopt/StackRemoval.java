@@ -11,9 +11,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Removes a stack as {@code docker stack rm} does, and waits for that. */
-final class StackRemoval {
+public final class StackRemoval {
   private static final List<String> REST = List.of("configs", "secrets", "networks");
 
   /** Swarm rejects the removal of a network until it has forgotten the tasks on it. */
@@ -21,8 +22,15 @@ final class StackRemoval {
 
   private StackRemoval() {}
 
+  /** Whether the swarm has a service, a config, a secret or a network of the stack. */
+  public static boolean hasAnything(SwarmSession session, String stack) {
+    return Stream.concat(Stream.of("services"), REST.stream())
+        .anyMatch(
+            kind -> !session.manager().get("/" + kind + "?" + queryFor(stack)).list().isEmpty());
+  }
+
   /** Waits until nothing of the stack is left. */
-  static void run(SwarmSession session, String stack) {
+  public static void run(SwarmSession session, String stack) {
     removeServices(session, stack);
     session
         .progress()

@@ -43,6 +43,11 @@ public final class Steps {
     return new Steps(lines, limit.compareTo(timeout) < 0 ? limit : timeout, isDryRun, startNanos);
   }
 
+  /** The limit of each wait. */
+  public Duration timeout() {
+    return timeout;
+  }
+
   public boolean isDryRun() {
     return isDryRun;
   }

@@ -103,7 +103,9 @@ public final class Drill {
         .findFirst()
         .orElseThrow(() ->
             ErrorCode.INVALID_ARGUMENT.exception(
-                "there is no service '" + request.service() + "'; see 'docker service ls'"));
+                "there is no service '"
+                    + request.service()
+                    + "'; see 'docker service ls', or for a stack add '--backup latest'"));
   }
 
   /** Begins and ends with the server that runs the service. */

@@ -76,17 +76,28 @@ public final class Redeployment {
     if (!services.isEmpty()) {
       check(services, unrestored);
       confirm.accept("Create " + String.join(", ", created) + "?");
-      createNetworks(services);
-      createFiles(
-          "config", services, ContainerSpec::configs, swarm.configIds(), saved.getConfigsList());
-      createFiles(
-          "secret", services, ContainerSpec::secrets, swarm.secrets(), saved.getSecretsList());
-      services.forEach(this::create);
+      createDependencies(services);
+      for (ServiceSpec service : services) {
+        Json request = requestToCreate(service).json();
+        progress.change("create the service " + service.name(), () -> swarm.create(request));
+      }
     }
     return created;
   }
 
-  private void check(List<ServiceSpec> services, Set<String> unrestored) {
+  /** Creates those of the services' networks, configs and secrets that the swarm lacks. */
+  void createDependencies(List<ServiceSpec> services) {
+    createNetworks(services);
+    createFiles(
+        "config", services, ContainerSpec::configs, swarm.configIds(), saved.getConfigsList());
+    createFiles(
+        "secret", services, ContainerSpec::secrets, swarm.secrets(), saved.getSecretsList());
+  }
+
+  /**
+   * Throws CHECK_FAILED if the services need something that neither the swarm nor the state has.
+   */
+  public void check(List<ServiceSpec> services, Set<String> unrestored) {
     Set<String> secrets = new TreeSet<>(swarm.secrets().keySet());
     saved.getSecretsList().forEach(secret -> secrets.add(secret.getName()));
     Set<String> configs = new TreeSet<>(swarm.configIds().keySet());
@@ -106,7 +117,7 @@ public final class Redeployment {
     }
     if (!obstacles.isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
-          "nothing was created, because the services need these first:\n  "
+          "nothing was changed, because the services need these first:\n  "
               + String.join("\n  ", obstacles));
     }
   }
@@ -173,10 +184,15 @@ public final class Redeployment {
   }
 
   /** Docker itself resolves the names of networks. */
-  private void create(ServiceSpec service) {
+  ServiceEditor requestToUpdate(ServiceSpec service) {
     ServiceEditor request = service.edit();
     request.resolveFiles(swarm.secrets(), swarm.configIds());
     request.moveNetworksToTask();
+    return request;
+  }
+
+  ServiceEditor requestToCreate(ServiceSpec service) {
+    ServiceEditor request = requestToUpdate(service);
     List<Long> slots =
         saved.getServicesList().stream()
             .filter(each -> each.getService().getName().equals(service.name()))
@@ -193,7 +209,7 @@ public final class Redeployment {
           "%1$s is a job; to run it again, use 'docker service scale -d %1$s=%2$d'"
               .formatted(service.name(), service.replicas()));
     }
-    progress.change("create the service " + service.name(), () -> swarm.create(request.json()));
+    return request;
   }
 
   private static Json specOf(DockerObject object) {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,11 +21,14 @@ import java.util.stream.Stream;
 /**
  * What a restore touches.
  *
+ * @param stack its name if the target is a stack, and neither volumes nor paths narrow it; else
+ *     empty
  * @param paths from the root of the one volume; empty for whole volumes
- * @param users all services that mount one of the volumes, also those of other stacks
+ * @param users the services of the stack, and all others that mount one of the volumes
  */
-record Selection(List<String> volumes, List<String> paths, List<Service> users) {
-  static final String STACK_LABEL = "com.docker.stack.namespace";
+public record Selection(
+    String stack, List<String> volumes, List<String> paths, List<Service> users) {
+  public static final String STACK_LABEL = "com.docker.stack.namespace";
 
   /**
    * Resolves the names that the user gave.
@@ -33,7 +37,7 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
    * @param wanted only these volumes; empty for all of the target
    * @param existing the cluster's volumes
    */
-  static Selection of(
+  public static Selection of(
       List<Service> all,
       Set<String> existing,
       String target,
@@ -73,19 +77,49 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
     }
     List<String> inVolume = new ArrayList<>();
     for (String path : paths) {
-      inVolume.add(locate(path, named, volumes, known));
+      // This form is from the volume's root, even if the container has such a path too.
+      String prefix = wanted.size() == 1 ? wanted.getFirst() + ":/" : "";
+      inVolume.add(
+          !prefix.isEmpty() && path.startsWith(prefix)
+              ? path.substring(prefix.length() - 1)
+              : locate(path, named, volumes, known));
     }
     if (!paths.isEmpty() && volumes.size() != 1) {
       throw invalid("the paths must be in one volume; choose it with --volume");
     }
-    return new Selection(List.copyOf(volumes), inVolume, usersOf(services, volumes, known));
+    boolean isStack =
+        wanted.isEmpty() && paths.isEmpty() && named.equals(ofStack(services, target));
+    return new Selection(isStack ? target : "", List.of(), inVolume, List.of())
+        .withVolumes(services, List.copyOf(volumes), known);
+  }
+
+  /** The same target with these volumes. A stack's services count also if they mount none. */
+  Selection withVolumes(List<Service> all, List<String> chosen, Set<String> existing) {
+    Set<String> known = new TreeSet<>(existing);
+    known.addAll(chosen);
+    List<Service> services = all.stream().filter(service -> !service.spec().isJob()).toList();
+    return new Selection(
+        stack,
+        chosen,
+        paths,
+        Stream.concat(
+                ofStack(services, stack).stream(),
+                usersOf(services, Set.copyOf(chosen), known).stream())
+            .distinct()
+            .sorted(Comparator.comparing(Service::name))
+            .toList());
+  }
+
+  /** None if the name is empty. */
+  public static List<Service> ofStack(List<Service> services, String stack) {
+    return services.stream()
+        .filter(each -> !stack.isEmpty() && each.spec().label(STACK_LABEL).equals(stack))
+        .toList();
   }
 
   private static List<Service> named(List<Service> services, String name) {
     List<Service> found = services.stream().filter(each -> each.name().equals(name)).toList();
-    return !found.isEmpty() || name.isEmpty()
-        ? found
-        : services.stream().filter(each -> each.spec().label(STACK_LABEL).equals(name)).toList();
+    return found.isEmpty() ? ofStack(services, name) : found;
   }
 
   private static List<Service> usersOf(
@@ -97,15 +131,26 @@ record Selection(List<String> volumes, List<String> paths, List<Service> users) 
   }
 
   /** The service's Trivet volumes. A template or a mount without a driver needs a known one. */
-  static List<String> volumesOf(ServiceSpec service, Set<String> known) {
+  public static List<String> volumesOf(ServiceSpec service, Set<String> known) {
     return service.container().mounts().stream()
         .flatMap(mount -> volumesOf(service, mount, known).stream())
         .toList();
   }
 
-  private static List<String> volumesOf(ServiceSpec service, MountSpec mount, Set<String> known) {
+  /** A mount's source, without the templates that are the same for all tasks of the service. */
+  public static String sourceOf(ServiceSpec service, MountSpec mount) {
+    return mount
+        .source()
+        .replaceAll("\\{\\{ *\\.Service\\.Name *}}", Matcher.quoteReplacement(service.name()))
+        .replaceAll(
+            "\\{\\{ *index +\\.Service\\.Labels +\"" + Pattern.quote(STACK_LABEL) + "\" *}}",
+            Matcher.quoteReplacement(service.label(STACK_LABEL)));
+  }
+
+  /** The Trivet volumes of one mount. */
+  public static List<String> volumesOf(ServiceSpec service, MountSpec mount, Set<String> known) {
     String driver = mount.driver();
-    String name = mount.source().replaceAll("\\{\\{ *\\.Service\\.Name *}}", service.name());
+    String name = sourceOf(service, mount);
     if (!mount.isVolume()
         || name.isEmpty()
         || !(driver.isEmpty() || driver.equals(Deployment.DRIVER))) {

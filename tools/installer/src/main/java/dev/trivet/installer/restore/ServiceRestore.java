@@ -1,6 +1,7 @@
 package dev.trivet.installer.restore;
 
 import dev.trivet.client.TrivetClient;
+import dev.trivet.docker.http.Daemon;
 import dev.trivet.docker.http.Json;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceSpec;
@@ -10,99 +11,85 @@ import dev.trivet.docker.model.Task;
 import dev.trivet.errors.ErrorCode;
 import dev.trivet.errors.TrivetException;
 import dev.trivet.installer.deployment.Steps;
+import dev.trivet.installer.deployment.SwarmSession;
+import dev.trivet.proto.definitions.SavedSwarm;
 import dev.trivet.proto.log.VolumeRecord;
-import dev.trivet.proto.volumes.VolumeSnapshot;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
  * The steps of {@code trivet swarm restore}. Whatever can fail early comes before the services
- * stop. From the first change of a volume until the last, they stay stopped, also after a failure:
- * they would otherwise run on a mixture of two states, or get a new, empty volume.
+ * stop. From the first change of a volume until the last change of a service, they stay stopped,
+ * also after a failure: they would otherwise run on a mixture of two states, on another version's
+ * data, or on a new, empty volume.
  */
 public final class ServiceRestore {
-  private static final DateTimeFormatter TIME =
-      DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss").withZone(ZoneOffset.UTC);
 
-  /** Where the earlier data is. */
-  public sealed interface Source {}
-
-  /** Each volume's snapshot of this name. */
-  public record Snapshot(String name) implements Source {}
-
-  /**
-   * A backup.
-   *
-   * @param paths empty for whole volumes
-   */
-  public record Backup(Backups repository, String id, List<String> paths) implements Source {}
-
-  /** Each volume's state that was removed or replaced last. */
-  public record Trash() implements Source {}
+  /** In the checkpoint of the service that starts last, once nothing is left but to start them. */
+  private static final String IS_RESTORED = "is_restored";
 
   /**
    * What to restore.
    *
-   * @param target a service or a stack
+   * @param target a service, a stack or a volume
    * @param volumes empty for all of the target
+   * @param paths empty for whole volumes
+   * @param keepsServices whether a stack keeps its present services
    */
-  public record Request(String target, List<String> volumes, Source source) {}
+  public record Request(
+      String target,
+      List<String> volumes,
+      List<String> paths,
+      Source source,
+      boolean keepsServices,
+      boolean keepsStopped) {}
 
   /**
    * What was restored.
    *
    * @param trashed the earlier states, of those volumes that existed
+   * @param wayBack the command that undoes the restore; empty if no volume existed before it
    */
   public record Result(
-      String source, List<String> volumes, List<String> services, List<VolumeRecord> trashed) {}
+      String source,
+      List<String> volumes,
+      List<String> services,
+      List<VolumeRecord> trashed,
+      String wayBack) {}
 
+  private final Daemon manager;
   private final SwarmApi swarm;
   private final TrivetClient client;
   private final Steps progress;
-  private final Source source;
-  private final Selection selection;
-  private final List<VolumeReplacement> volumes;
-
-  /** The services that are stopped and started again. */
-  private final List<Service> users;
+  private final SavedStates states;
+  private final Request request;
+  private final Set<String> existing;
+  private final Selection target;
+  private final RestorePlan plan;
 
   /** The client needs the root role. */
-  public ServiceRestore(SwarmApi swarm, TrivetClient client, Steps progress, Request request) {
-    this.swarm = swarm;
+  public ServiceRestore(
+      SwarmSession session, TrivetClient client, SavedStates states, Request request) {
+    this.manager = session.manager();
+    this.swarm = session.swarm();
     this.client = client;
-    this.progress = progress;
-    this.source = request.source();
-    this.selection =
+    this.progress = session.progress();
+    this.states = states;
+    this.request = request;
+    this.existing =
+        client.volumes().list().stream().map(VolumeRecord::getName).collect(Collectors.toSet());
+    this.target =
         Selection.of(
-            swarm.services(),
-            client.volumes().list().stream().map(VolumeRecord::getName).collect(Collectors.toSet()),
-            request.target(),
-            request.volumes(),
-            source instanceof Backup backup ? backup.paths() : List.of());
-    this.volumes =
-        selection.volumes().stream()
-            .map(name -> new VolumeReplacement(client.volumes(), name))
-            .toList();
-    this.users = selection.users().stream().filter(service -> !hasCompleted(service)).toList();
-  }
-
-  /** Whether it is a job that has run to its end, and would run again on the restored data. */
-  private boolean hasCompleted(Service service) {
-    if (service.spec().task().restartsAfterSuccess()
-        || ServiceSuspension.checkpointOf(service).isPresent()) {
-      return false;
-    }
-    List<Task> tasks = swarm.tasks(service);
-    return tasks.stream().anyMatch(task -> task.isIn(Task.State.COMPLETE))
-        && tasks.stream().allMatch(Task::hasEnded);
+            swarm.services(), existing, request.target(), request.volumes(), request.paths());
+    this.plan = new RestorePlan(swarm, client, progress, states, request, target, existing);
   }
 
   /**
@@ -116,139 +103,172 @@ public final class ServiceRestore {
           "the trash is off, so the present state would be lost; run 'trivet cluster set trash-retention 24h'");
     }
     Optional<Json> interrupted = interrupted();
-    Json checkpoint = interrupted.orElseGet(this::plan);
-    List<String> services = users.stream().map(Service::name).toList();
+    if (interrupted.filter(checkpoint -> checkpoint.flag(IS_RESTORED)).isPresent()) {
+      progress.say(
+          "this restore has put the data back already, and only its services are still stopped");
+      return finish(interrupted.get());
+    }
     interrupted.ifPresent(_ -> progress.say("continue the interrupted restore"));
+    SavedState state = interrupted.map(this::stateOf).orElseGet(plan::findState);
+    SavedSwarm services = state.services();
+    StackReplacement stack =
+        services == null ? null : new StackReplacement(manager, progress, target.stack(), services);
+    Json checkpoint = interrupted.orElseGet(() -> plan.check(state, stack));
+    List<Service> users = usersOf(checkpoint);
+    List<VolumeReplacement> volumes = volumesOf(checkpoint);
     confirm.accept(
         "Stop %s, and restore %s%s from %s? The present state goes to the trash."
             .formatted(
-                services.isEmpty() ? "no service" : String.join(", ", services),
-                selection.paths().isEmpty() ? "" : String.join(", ", selection.paths()) + " in ",
-                String.join(", ", selection.volumes()),
-                describe(checkpoint)));
-    if (source instanceof Backup backup && !isInPlace()) {
-      volumes.forEach(volume -> stage(volume, backup, checkpoint));
+                users.isEmpty()
+                    ? "no service"
+                    : users.stream().map(Service::name).collect(Collectors.joining(", ")),
+                target.paths().isEmpty() ? "" : String.join(", ", target.paths()) + " in ",
+                String.join(", ", state.volumes()),
+                state.describe()));
+    if (state.kind() == Source.Kind.BACKUP && !plan.isInPlace(state)) {
+      volumes.forEach(volume -> stage(volume, state, checkpoint));
+    }
+    if (stack != null) {
+      stack.prepare();
+    }
+    if (interrupted.isEmpty()) {
+      saveServices(checkpoint);
     }
     boolean mayStart = users.stream().allMatch(s -> ServiceSuspension.checkpointOf(s).isEmpty());
     try {
-      stop(checkpoint);
+      stop(users, checkpoint);
       mayStart = false;
-      volumes.forEach(volume -> replace(volume, checkpoint));
+      if (plan.isInPlace(state)) {
+        volumes.forEach(volume -> saveData(volume, checkpoint));
+      }
+      volumes.forEach(volume -> replace(volume, state, checkpoint));
+      if (stack != null) {
+        stack.run(checkpoint, checkpoint.texts("completed"));
+      }
     } catch (TrivetException e) {
       if (mayStart) {
-        release();
+        release(users);
       }
       throw e.code()
           .exception(
               e.getMessage()
-                  + (mayStart
-                      ? "; no volume was changed, and the services start again"
-                      : "; the services stay stopped until you run the command again"),
+                  + (users.isEmpty()
+                      ? "; run the command again"
+                      : mayStart
+                          ? "; no volume was changed, and the services start again"
+                          : "; the services stay stopped until you run the command again"),
               e);
     }
-    release();
     progress.say("the data is restored");
-    progress.await("the services run", this::servicesNotRunning);
+    return finish(checkpoint);
+  }
+
+  private Result finish(Json checkpoint) {
+    List<Service> stopped = stopped();
+    if (!stopped.isEmpty()) {
+      ServiceSuspension.setCheckpoint(
+          swarm, stopped.getLast(), checkpoint.copy().put(IS_RESTORED, true));
+    }
+    if (!request.keepsStopped()) {
+      release(stopped);
+      progress.await("the services run", () -> notRunning(stopped));
+    }
+    if (!target.stack().isEmpty()) {
+      StackRecord.list(manager, StackRecord.Kind.UNDO, target.stack()).stream()
+          .filter(undo ->
+              client.volumes().trash().stream()
+                  .noneMatch(removed ->
+                      undo.volumes().containsValue(removed.getId())
+                          || removed.getName().endsWith(undo.name())))
+          .forEach(undo -> undo.delete(manager));
+    }
     return new Result(
-        describe(checkpoint),
-        selection.volumes(),
-        services,
-        volumes.stream()
-            .filter(volume -> checkpoint.number("volumes", volume.name(), "id") != 0)
-            .flatMap(volume -> volume.lastInTrash().stream())
-            .toList());
+        checkpoint.text("source"),
+        List.copyOf(checkpoint.fields("volumes").keySet()),
+        stopped.stream().map(Service::name).toList(),
+        idsOf(checkpoint).keySet().stream()
+            .flatMap(name -> new VolumeReplacement(client.volumes(), name).lastInTrash().stream())
+            .toList(),
+        wayBack(checkpoint));
   }
 
-  /** A snapshot or some paths change the volume itself, which so keeps its snapshots. */
-  private boolean isInPlace() {
-    return source instanceof Snapshot || !selection.paths().isEmpty();
+  private String wayBack(Json checkpoint) {
+    Set<String> volumes = idsOf(checkpoint).keySet();
+    return volumes.isEmpty()
+        ? ""
+        : "trivet swarm restore "
+            + request.target()
+            + " --trash"
+            + (target.stack().isEmpty()
+                ? volumes.stream().map(name -> " --volume " + name).collect(Collectors.joining())
+                : request.keepsServices() ? " --data-only" : "");
   }
 
-  private String request() {
-    return selection.volumes()
-        + switch (source) {
-          case Snapshot snapshot -> " snapshot " + snapshot.name();
-          case Backup backup -> " backup " + backup.id() + " " + selection.paths();
-          case Trash _ -> " trash";
-        };
+  private Optional<Json> checkpointOf(Service service) {
+    return ServiceSuspension.checkpointOf(service)
+        .filter(checkpoint -> checkpoint.text("request").equals(plan.signature()));
   }
 
-  /** The checkpoint of the same request, if none of the services has run since. */
+  /** The services that this restore keeps stopped, in the order in which they start. */
+  private List<Service> stopped() {
+    return swarm.services().stream()
+        .filter(service -> checkpointOf(service).isPresent())
+        .sorted(Comparator.comparing(Service::name))
+        .toList();
+  }
+
+  /**
+   * The checkpoint of the same request, if its data is restored, or none of the services has run
+   * since.
+   */
   private Optional<Json> interrupted() {
-    List<Optional<Json>> found =
-        users.stream().map(ServiceSuspension::checkpointOf).distinct().toList();
-    return found.size() == 1
-        ? found.getFirst().filter(checkpoint -> checkpoint.text("request").equals(request()))
-        : Optional.empty();
+    return stopped().reversed().stream()
+        .findFirst()
+        .flatMap(this::checkpointOf)
+        .filter(checkpoint ->
+            checkpoint.flag(IS_RESTORED)
+                || usersOf(checkpoint).stream()
+                    .allMatch(user -> checkpointOf(user).equals(Optional.of(checkpoint))));
   }
 
-  /** Checks the source, and returns all that a second run could not find out any more. */
-  private Json plan() {
-    Json checkpoint =
-        Json.object().put("request", request()).put("time", TIME.format(Instant.now()));
-    for (VolumeReplacement volume : volumes) {
-      Optional<VolumeRecord> present =
-          isInPlace() ? Optional.of(volume.requirePresent()) : volume.present();
-      Json entry = checkpoint.child("volumes", volume.name());
-      entry.put("id", present.map(VolumeRecord::getId).orElse(0L));
-      if (source instanceof Snapshot snapshot) {
-        requireSnapshot(volume.name(), snapshot.name());
-      }
-      if (source instanceof Trash) {
-        entry.put("trash_id", requireInTrash(volume).getId());
-      }
-      int snapshots = present.isEmpty() ? 0 : snapshotsOf(volume.name()).size();
-      if (!isInPlace() && snapshots > 0) {
-        progress.say(
-            "the %d snapshots of %s go to the trash with it".formatted(snapshots, volume.name()));
-      }
+  private SavedState stateOf(Json checkpoint) {
+    Source.Kind kind = Source.Kind.valueOf(checkpoint.text("kind"));
+    String name = checkpoint.text("name");
+    return new SavedState(
+        kind,
+        name,
+        Instant.ofEpochMilli(checkpoint.number("taken_millis")),
+        List.copyOf(checkpoint.fields("volumes").keySet()),
+        checkpoint.flag("has_services") ? states.servicesOf(kind, name, target.stack()) : null);
+  }
+
+  /** The ids of the volumes that existed before the restore. */
+  private static Map<String, Long> idsOf(Json checkpoint) {
+    Map<String, Long> ids = new TreeMap<>();
+    checkpoint.fields("volumes").forEach((name, entry) -> ids.put(name, entry.number("id")));
+    ids.values().removeIf(id -> id == 0);
+    return ids;
+  }
+
+  private List<VolumeReplacement> volumesOf(Json checkpoint) {
+    return checkpoint.fields("volumes").keySet().stream()
+        .map(name -> new VolumeReplacement(client.volumes(), name))
+        .toList();
+  }
+
+  /** The services to stop. Paths go into a shared volume while it is in use. */
+  private List<Service> usersOf(Json checkpoint) {
+    if (checkpoint.flag("is_live")) {
+      return List.of();
     }
-    if (source instanceof Backup backup) {
-      checkpoint.put(
-          "backup",
-          backup.repository().choose(backup.id(), selection.volumes(), selection.paths()));
-    }
-    return checkpoint;
-  }
-
-  private List<String> snapshotsOf(String volume) {
-    return client.volumes().snapshots().list(volume).stream().map(VolumeSnapshot::getName).toList();
-  }
-
-  private void requireSnapshot(String volume, String name) {
-    if (!snapshotsOf(volume).contains(name)) {
-      throw ErrorCode.SNAPSHOT_NOT_FOUND.exception(
-          "%1$s has no snapshot '%2$s'; see 'trivet volume snapshot ls %1$s'%3$s"
-              .formatted(volume, name, otherVolumes()));
-    }
-  }
-
-  private VolumeRecord requireInTrash(VolumeReplacement volume) {
-    VolumeRecord removed =
-        volume
-            .lastInTrash()
-            .orElseThrow(() ->
-                ErrorCode.VOLUME_NOT_FOUND.exception(
-                    "the trash has no earlier state of %s; see 'trivet volume ls --trash'%s"
-                        .formatted(volume.name(), otherVolumes())));
-    progress.say(
-        "the trash has %s as of %s"
-            .formatted(
-                volume.name(),
-                Instant.ofEpochMilli(removed.getRemovedMillis()).truncatedTo(ChronoUnit.SECONDS)));
-    return removed;
-  }
-
-  private String otherVolumes() {
-    return volumes.size() > 1 ? ", or choose the other volumes with --volume" : "";
-  }
-
-  private String describe(Json checkpoint) {
-    return switch (source) {
-      case Snapshot snapshot -> "the snapshot " + snapshot.name();
-      case Backup _ -> "the backup " + checkpoint.text("backup");
-      case Trash _ -> "the trash";
-    };
+    return target
+        .withVolumes(swarm.services(), List.copyOf(checkpoint.fields("volumes").keySet()), existing)
+        .users()
+        .stream()
+        .filter(service ->
+            checkpoint.texts("completed").contains(service.name())
+                || !ServiceSuspension.hasCompleted(swarm, service))
+        .toList();
   }
 
   private static boolean isSwapped(VolumeReplacement volume, Json checkpoint) {
@@ -256,27 +276,43 @@ public final class ServiceRestore {
     return volume.present().filter(present -> present.getId() != before).isPresent();
   }
 
-  private void stage(VolumeReplacement volume, Backup backup, Json checkpoint) {
-    String id = checkpoint.text("backup");
-    String staged = volume.staged(id);
+  private void stage(VolumeReplacement volume, SavedState backup, Json checkpoint) {
+    String staged = volume.staged(backup.name());
     if (!isSwapped(volume, checkpoint) && !volume.recover(staged)) {
-      progress.change(
-          "fetch %s as %s".formatted(volume.name(), staged),
-          () -> backup.repository().restoreVolume(client, id, volume.name(), staged));
+      states.fetch(backup, volume.name(), staged);
     }
   }
 
-  private void stop(Json checkpoint) {
+  private void saveServices(Json checkpoint) {
+    if (!target.stack().isEmpty() && !request.keepsServices()) {
+      new StackRecord(
+              StackRecord.Kind.UNDO,
+              target.stack(),
+              checkpoint.text("time"),
+              0,
+              idsOf(checkpoint),
+              SwarmDefinitions.ofStack(manager, target.stack()))
+          .write(manager);
+    }
+    if (!wayBack(checkpoint).isEmpty()) {
+      progress.say("to return to the present state afterwards: " + wayBack(checkpoint));
+    }
+  }
+
+  private void stop(List<Service> users, Json checkpoint) {
     progress.say("if the command is interrupted from now on, run it again");
     for (Service service : users) {
       progress.change(
           "stop " + service.name(), () -> ServiceSuspension.stop(swarm, service, checkpoint));
     }
-    progress.await("nothing uses the volumes", this::remainingUsers);
+    if (!checkpoint.flag("is_live")) {
+      progress.await(
+          "nothing uses the volumes", () -> remainingUsers(users, volumesOf(checkpoint)));
+    }
   }
 
   /** A task that waits for a volume has no mount yet, but would take one. */
-  private List<String> remainingUsers() {
+  private List<String> remainingUsers(List<Service> users, List<VolumeReplacement> volumes) {
     Set<String> up =
         swarm.nodes().stream()
             .filter(server -> !server.isDown())
@@ -295,42 +331,36 @@ public final class ServiceRestore {
     return remaining;
   }
 
-  private void replace(VolumeReplacement volume, Json checkpoint) {
+  private void saveData(VolumeReplacement volume, Json checkpoint) {
+    progress.await(
+        "an earlier rollback of " + volume.name() + " has ended",
+        () ->
+            volume.requirePresent().getSnapshots().getRollbackGeneration() == 0
+                ? List.of()
+                : List.of("it goes on"));
+    volume.copyToTrash(checkpoint.text("time"));
+  }
+
+  private void replace(VolumeReplacement volume, SavedState state, Json checkpoint) {
     String name = volume.name();
-    String time = checkpoint.text("time");
     progress.say("restore " + name);
-    if (isInPlace()) {
-      progress.await(
-          "an earlier rollback of " + name + " has ended",
-          () ->
-              volume.requirePresent().getSnapshots().getRollbackGeneration() == 0
-                  ? List.of()
-                  : List.of("it goes on"));
-      volume.copyToTrash(time);
-    } else if (isSwapped(volume, checkpoint)) {
-      return;
-    }
-    switch (source) {
-      case Snapshot snapshot -> {
-        var _ = client.volumes().snapshots().rollback(name, snapshot.name(), /* discard= */ true);
+    if (!target.paths().isEmpty()) {
+      states.restorePaths(state, target.paths(), name);
+    } else if (state.kind() == Source.Kind.SNAPSHOT) {
+      var _ = client.volumes().snapshots().rollback(name, state.name(), /* discard= */ true);
+    } else if (!isSwapped(volume, checkpoint)) {
+      String staged =
+          volume.staged(
+              state.kind() == Source.Kind.BACKUP ? state.name() : checkpoint.text("time"));
+      if (state.kind() == Source.Kind.TRASH && !volume.recover(staged)) {
+        volume.stageFromTrash(checkpoint.number("volumes", name, "trash_id"), staged);
       }
-      case Backup backup when isInPlace() ->
-          backup
-              .repository()
-              .restorePaths(client, checkpoint.text("backup"), name, selection.paths());
-      case Backup _ -> volume.swapIn(volume.staged(checkpoint.text("backup")));
-      case Trash _ -> {
-        String staged = volume.staged(time);
-        if (!volume.recover(staged)) {
-          volume.stageFromTrash(checkpoint.number("volumes", name, "trash_id"), staged);
-        }
-        volume.swapIn(staged);
-      }
+      volume.swapIn(staged);
     }
   }
 
   /** Outlasts an election of the swarm's leader. */
-  private void release() {
+  private void release(List<Service> users) {
     for (Service service : users) {
       progress.say("start " + service.name());
       progress.retry(
@@ -340,7 +370,7 @@ public final class ServiceRestore {
   }
 
   /** One task is enough, because the others may be spares that wait for a volume. */
-  private List<String> servicesNotRunning() {
+  private List<String> notRunning(List<Service> users) {
     List<String> problems = new ArrayList<>();
     for (Service service : users) {
       ServiceSpec spec = swarm.service(service.id()).spec();

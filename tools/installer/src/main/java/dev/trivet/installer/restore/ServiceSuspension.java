@@ -5,6 +5,7 @@ import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
 import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
+import dev.trivet.docker.model.Task;
 import dev.trivet.docker.moves.Replacement;
 import dev.trivet.docker.swarm.RollbackTarget;
 import java.util.ArrayList;
@@ -34,6 +35,16 @@ final class ServiceSuspension {
     return noteOf(service.spec()).map(note -> note.at("checkpoint"));
   }
 
+  /** Whether it is a job that has run to its end, and would run again on the restored data. */
+  static boolean hasCompleted(SwarmApi swarm, Service service) {
+    if (service.spec().task().restartsAfterSuccess() || checkpointOf(service).isPresent()) {
+      return false;
+    }
+    List<Task> tasks = swarm.tasks(service);
+    return tasks.stream().anyMatch(task -> task.isIn(Task.State.COMPLETE))
+        && tasks.stream().allMatch(Task::hasEnded);
+  }
+
   static void stop(SwarmApi swarm, Service service, Json checkpoint) {
     Service latest = swarm.service(service.id());
     boolean keepsSlots = Replacement.isRenumberedByScaling(latest, swarm.tasks(latest));
@@ -41,30 +52,65 @@ final class ServiceSuspension {
         service.id(),
         current -> {
           undo(current);
-          ServiceSpec spec = current.spec();
-          Json note =
-              Json.object()
-                  .put("replicas", spec.replicas())
-                  .put("rollback_to", rollbackTargetOf(latest))
-                  .put("checkpoint", checkpoint);
-          if (keepsSlots) {
-            note.child("replaced").put(UPDATE_CONFIG, current.json().at(UPDATE_CONFIG));
-            // An update would otherwise wait for its first task to run before it stops the next.
-            current
-                .json()
-                .put(
-                    UPDATE_CONFIG,
-                    Map.of("Parallelism", 0, "Order", "stop-first", "FailureAction", "continue"));
-          }
-          if (spec.isGlobal() || keepsSlots) {
-            List<String> constraints = new ArrayList<>(spec.task().constraints());
-            constraints.add(NOWHERE);
-            current.setConstraints(constraints);
-          } else {
-            current.setReplicas(0);
-          }
-          current.setLabel(LABEL, note.toString());
+          hold(current, keepsSlots, rollbackTargetOf(latest), checkpoint);
         });
+  }
+
+  /**
+   * Gives a stopped service another spec, with which it will start. A rollback then changes
+   * nothing, because it would lead to a version that does not belong to the data.
+   */
+  static void replace(SwarmApi swarm, Service service, Json spec, Json checkpoint) {
+    swarm.update(
+        service.id(),
+        current -> {
+          boolean keepsSlots =
+              noteOf(current.spec()).filter(note -> note.has("replaced")).isPresent();
+          current.replaceWith(spec.copy());
+          hold(current, keepsSlots, "", checkpoint);
+        });
+  }
+
+  static void createStopped(SwarmApi swarm, ServiceEditor request, Json checkpoint) {
+    hold(request, /* keepsSlots= */ false, "", checkpoint);
+    var _ = swarm.create(request.json());
+  }
+
+  /** Changes only the checkpoint of a stopped service. */
+  static void setCheckpoint(SwarmApi swarm, Service service, Json checkpoint) {
+    swarm.update(
+        service.id(),
+        current ->
+            noteOf(current.spec())
+                .ifPresent(note ->
+                    current.setLabel(LABEL, note.put("checkpoint", checkpoint).toString())));
+  }
+
+  private static void hold(
+      ServiceEditor service, boolean keepsSlots, String rollbackTarget, Json checkpoint) {
+    ServiceSpec spec = service.spec();
+    Json note =
+        Json.object()
+            .put("replicas", spec.replicas())
+            .put("rollback_to", rollbackTarget)
+            .put("checkpoint", checkpoint);
+    if (keepsSlots) {
+      note.child("replaced").put(UPDATE_CONFIG, service.json().at(UPDATE_CONFIG));
+      // An update would otherwise wait for its first task to run before it stops the next.
+      service
+          .json()
+          .put(
+              UPDATE_CONFIG,
+              Map.of("Parallelism", 0, "Order", "stop-first", "FailureAction", "continue"));
+    }
+    if (spec.isGlobal() || keepsSlots) {
+      List<String> constraints = new ArrayList<>(spec.task().constraints());
+      constraints.add(NOWHERE);
+      service.setConstraints(constraints);
+    } else {
+      service.setReplicas(0);
+    }
+    service.setLabel(LABEL, note.toString());
   }
 
   static void release(SwarmApi swarm, Service service) {

@@ -6,6 +6,7 @@ import dev.trivet.docker.model.DockerApi;
 import dev.trivet.docker.model.DockerNetwork;
 import dev.trivet.docker.model.Service;
 import dev.trivet.docker.model.ServiceEditor;
+import dev.trivet.docker.model.ServiceSpec;
 import dev.trivet.docker.model.SwarmApi;
 import dev.trivet.docker.model.SwarmConfig;
 import dev.trivet.docker.model.Task;
@@ -23,9 +24,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -33,6 +36,9 @@ import java.util.stream.Stream;
  * swarm. Jobs are left out, because creating one runs it.
  */
 public final class SwarmDefinitions {
+  /** Backups leave out a service that has this label, as those of a copy do. */
+  public static final String NO_BACKUP_LABEL = "dev.trivet.no-backup";
+
   private static final int MAX_BYTES = 4 << 20;
 
   private final SwarmApi swarm;
@@ -61,12 +67,66 @@ public final class SwarmDefinitions {
    * @param warn learns of each config that does not fit
    */
   public static SavedSwarm read(Daemon manager, Consumer<String> warn) {
+    return read(
+        manager,
+        service -> !service.spec().hasLabel(NO_BACKUP_LABEL),
+        name -> warn.accept("the backup lacks the config " + name + ": 4 MiB are full"));
+  }
+
+  /** The services of one stack; none if there is no such stack. */
+  public static SavedSwarm ofStack(Daemon manager, String stack) {
+    return read(
+        manager,
+        service -> !stack.isEmpty() && service.spec().label(Selection.STACK_LABEL).equals(stack),
+        _ -> {
+          throw ErrorCode.CHECK_FAILED.exception(
+              "the services and configs of " + stack + " exceed 4 MiB");
+        });
+  }
+
+  /** Like {@link #ofStack}, but throws INVALID_ARGUMENT if there is none. */
+  public static SavedSwarm requireStack(Daemon manager, String stack) {
+    SavedSwarm saved = ofStack(manager, stack);
+    if (saved.getServicesCount() == 0) {
+      throw ErrorCode.INVALID_ARGUMENT.exception(
+          "there is no stack '" + stack + "'; see 'docker stack ls'");
+    }
+    return saved;
+  }
+
+  /** Without the services of other stacks. Their networks, configs and secrets remain. */
+  static SavedSwarm only(SavedSwarm saved, String stack) {
+    return saved.toBuilder()
+        .clearServices()
+        .addAllServices(
+            saved.getServicesList().stream().filter(each -> each.getStack().equals(stack)).toList())
+        .build();
+  }
+
+  public static List<ServiceSpec> specsOf(SavedSwarm saved) {
+    return saved.getServicesList().stream()
+        .map(each -> ServiceSpec.parse(Json.parse(each.getService().getSpec())))
+        .toList();
+  }
+
+  /** The Trivet volumes that the services mount, sorted. A template needs the known ones. */
+  public static List<String> volumesOf(SavedSwarm saved, Set<String> known) {
+    return specsOf(saved).stream()
+        .flatMap(spec -> Selection.volumesOf(spec, known).stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private static SavedSwarm read(
+      Daemon manager, Predicate<Service> isWanted, Consumer<String> lacksConfig) {
     SwarmDefinitions definitions = new SwarmDefinitions(manager);
     definitions.swarm.services().stream()
-        .filter(service -> !service.spec().isJob() && !SwarmSurvey.isOwn(service))
+        .filter(service ->
+            !service.spec().isJob() && !SwarmSurvey.isOwn(service) && isWanted.test(service))
         .sorted(Comparator.comparing(Service::name))
         .forEach(definitions::addService);
-    definitions.addConfigs(warn);
+    definitions.addConfigs(lacksConfig);
     return definitions.saved.build();
   }
 
@@ -117,7 +177,7 @@ public final class SwarmDefinitions {
     return found.name();
   }
 
-  private void addConfigs(Consumer<String> warn) {
+  private void addConfigs(Consumer<String> lacksConfig) {
     int bytes = saved.build().getSerializedSize();
     if (bytes > MAX_BYTES) {
       throw ErrorCode.CHECK_FAILED.exception("the services' definitions exceed 4 MiB");
@@ -126,7 +186,7 @@ public final class SwarmDefinitions {
       SwarmConfig found = swarm.config(id);
       DockerObject config = objectOf(found.name(), found.spec().copy());
       if (bytes + config.getSerializedSize() > MAX_BYTES) {
-        warn.accept("the backup lacks the config " + config.getName() + ": 4 MiB are full");
+        lacksConfig.accept(config.getName());
       } else {
         bytes += config.getSerializedSize();
         saved.addConfigs(config);
@@ -134,7 +194,7 @@ public final class SwarmDefinitions {
     }
   }
 
-  private static DockerObject objectOf(String name, Json spec) {
+  public static DockerObject objectOf(String name, Json spec) {
     return DockerObject.newBuilder().setName(name).setSpec(spec.toString()).build();
   }
 }

@@ -52,6 +52,13 @@ final class VolumeReplacement {
     return inTrash(volume -> volume.getName().matches(Pattern.quote(name) + "(" + COPY + ")?"));
   }
 
+  /** Whether the restore of this time has replaced the volume last, which then had this id. */
+  boolean wasReplacedLast(long id, String time) {
+    return lastInTrash()
+        .filter(last -> last.getId() == id || last.getName().equals(name + ".replaced-" + time))
+        .isPresent();
+  }
+
   /** Before a change in place. The copy shares the volume's data, and has none of its snapshots. */
   void copyToTrash(String time) {
     String copy = name + ".replaced-" + time;

@@ -18,18 +18,19 @@ final class SelectionTest {
       List.of(
           service("blog", "blog_db", mount("db", "trivet", "/db"), mount("cache", "local", "/c")),
           service("blog", "blog_web", mount("html", "", "/www"), mount("uploads", "", "/www/up")),
+          service("blog", "blog_worker"),
           service("jobs", "jobs_thumbs", mount("uploads", "trivet", "/in")),
           service("", "queue", mount("{{.Service.Name}}-{{.Task.Slot}}", "trivet", "/q")),
           service("", "wiki", mount("pages", "", "/pages")));
 
   @Test
-  void aStackStandsForItsTrivetVolumesAndStopsAllTheirUsers() {
+  void aStackStandsForItsTrivetVolumesAndStopsAllItsServicesAndTheirOtherUsers() {
     Selection selection = select("blog", List.of());
 
     assertThat(selection.volumes()).containsExactly("db", "html", "uploads");
     assertThat(selection.users())
         .extracting(Service::name)
-        .containsExactly("blog_db", "blog_web", "jobs_thumbs");
+        .containsExactly("blog_db", "blog_web", "blog_worker", "jobs_thumbs");
     assertThat(select("blog", List.of("db")).users())
         .extracting(Service::name)
         .containsExactly("blog_db");
@@ -52,6 +53,7 @@ final class SelectionTest {
 
     assertThat(selection.volumes()).containsExactly("uploads");
     assertThat(selection.paths()).containsExactly("/2027", "/");
+    assertThat(select("blog", List.of("html"), "html:/www/up").paths()).containsExactly("/www/up");
     assertThat(select("blog", List.of("html"), "index.php").paths()).containsExactly("index.php");
     assertThatThrownBy(() -> select("blog", List.of(), "/www/a", "/db/b"))
         .hasMessageContaining("in one volume");

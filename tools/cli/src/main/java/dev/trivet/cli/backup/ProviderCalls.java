@@ -1,4 +1,4 @@
-package dev.trivet.cli.files;
+package dev.trivet.cli.backup;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** The calls of a copy on the {@code java.nio} file system of a volume. */
-record ProviderCalls(FileSystem volume) implements PathCalls {
+public record ProviderCalls(FileSystem volume) implements PathCalls {
   @Override
   public Path linkTarget(ByteString target) {
     return VolumeProvider.linkTarget(volume, target);
