@@ -65,7 +65,7 @@ final class Observer implements AutoCloseable {
                 each.name().replaceAll("^[^.]*\\.|\\.[^.]*$", ""),
                 each.label(Release.VERSION)))
         // These end by themselves.
-        .filter(container -> !container.service().matches("|job|trivet-helper-.*"))
+        .filter(container -> !container.service().matches("|job|trivet-helper-.*|notes.*"))
         .toList();
   }
 

@@ -209,6 +209,13 @@ final class Operator {
     setCurrent(current(app));
   }
 
+  /** Runs commands that stop the application, and start an earlier version of it. */
+  void goBackTo(Release release, Runnable commands) {
+    rollbacks.add(new Rollback(release.app(), lab.now(), of(release.app()).releases.size()));
+    whileStopped(release.app(), commands);
+    setCurrent(release);
+  }
+
   /** Deploys a version that works, unless one is deployed. Returns whether it did. */
   boolean fix(App app) {
     boolean needsFix = current(app).isBroken() || current(app).replicas() == 0;

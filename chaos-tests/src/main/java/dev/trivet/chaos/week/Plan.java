@@ -51,9 +51,11 @@ public final class Plan {
     add(2, () -> "scale " + oneOf("db 0", "spared 0", "spared 2", "web 1", "web 4", "plain 2"));
     add(2, () -> "redeploy " + app());
     add(1, () -> "job");
-    add(1, () -> "snapshot " + dataApp());
+    add(1, () -> "snapshot " + dataApp() + powerCut());
     add(1, () -> "backup");
-    add(3, () -> "restore " + dataApp() + " " + oneOf("snapshot", "backup"));
+    add(3, () -> "restore " + dataApp() + " " + oneOf("snapshot", "backup") + powerCut());
+    add(2, () -> "clone" + powerCut());
+    add(2, () -> "drill" + powerCut());
     add(1, () -> "upgrade");
     add(1, () -> "prune " + server());
     add(2, () -> "restart-driver " + server());
@@ -95,6 +97,10 @@ public final class Plan {
             ? "end"
             : choices.get(random.nextInt(choices.size())).get();
     return line + oneOf("", "", "", " +0s", " +3s", " +10s");
+  }
+
+  private String powerCut() {
+    return oneOf("", "", " cut 4", " cut 7", " cut 12");
   }
 
   private String app() {

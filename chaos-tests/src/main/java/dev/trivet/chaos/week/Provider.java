@@ -4,6 +4,7 @@ import dev.trivet.chaos.environment.Shim;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -142,6 +143,24 @@ final class Provider {
         }
       }
     }
+  }
+
+  /**
+   * Types a command until it succeeds. With a time, it is first started on a server that then loses
+   * its power, and typed again on another one when all are back.
+   */
+  void type(String command, @Nullable Duration powerCut) {
+    if (powerCut != null) {
+      repair();
+      lab.type(
+          3,
+          "setsid --fork bash %s </dev/null >interrupted.log 2>&1"
+              .formatted(lab.write("interrupted.sh", command)));
+      lab.sleep(powerCut);
+      run(Step.parse("cut 3"));
+      repair();
+    }
+    lab.type(healthyServer(), command);
   }
 
   /** Returns whether it may make tasks fail. */

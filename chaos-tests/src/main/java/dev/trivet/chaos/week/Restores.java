@@ -24,19 +24,28 @@ final class Restores {
   /** All elements of an application. */
   record Read(long beginMillis, long endMillis, List<String> elements) {}
 
-  private record Copy(String name, long beginMillis) {}
+  /** Only a snapshot is restored with its release. */
+  private record Copy(String name, long beginMillis, @Nullable Release release) {}
 
   private final Lab lab;
   private final Provider provider;
   private final Operator operator;
   private final Observer observer;
   private final Runnable settle;
+  private final String image;
   private final Map<App, Copy> snapshots = new EnumMap<>(App.class);
   private final Map<String, List<Discarded>> discarded = new HashMap<>();
   private final Map<String, List<Read>> reads = new HashMap<>();
   private @Nullable Copy backup;
 
-  Restores(Lab lab, Provider provider, Operator operator, Observer observer, Runnable settle) {
+  Restores(
+      Lab lab,
+      Provider provider,
+      Operator operator,
+      Observer observer,
+      Runnable settle,
+      String image) {
+    this.image = image;
     this.lab = lab;
     this.provider = provider;
     this.operator = operator;
@@ -54,21 +63,69 @@ final class Restores {
 
   void run(Step step) {
     switch (step.kind()) {
-      case SNAPSHOT -> takeSnapshot(step.app());
+      case SNAPSHOT -> takeSnapshot(step.app(), step.powerCut());
       case BACKUP -> takeBackup();
-      case RESTORE -> restore(step.app(), step.arguments().getLast().equals("backup"));
+      case RESTORE -> restore(step.app(), step.arguments().contains("backup"), step.powerCut());
+      case CLONE -> withNotes(() -> cloneNotes(step.powerCut()));
+      case DRILL -> withNotes(() -> drillNotes(step.powerCut()));
       default -> throw new AssertionError(step);
     }
   }
 
-  private Copy takeSnapshot(App app) {
-    Copy copy = new Copy("at-" + lab.now(), lab.now());
-    String name = app.volume() + " " + copy.name();
+  /**
+   * The applications write to this machine's records, which a copy cannot reach. So a stack of its
+   * own is copied, and its volume has a note that only one container writes.
+   */
+  private void withNotes(Runnable steps) {
+    provider.repair();
+    Path file =
+        lab.write(
+            "stacks/notes.yml",
+            """
+            version: "3.8"
+            services:
+              app:
+                image: "%s"
+                entrypoint: [sh, -c, "test -s /notes/first || echo $$HOSTNAME >/notes/first; sync /notes/first; sleep 1d"]
+                stop_signal: SIGKILL
+                volumes: ["notes:/notes"]
+                deploy: {endpoint_mode: dnsrr, labels: {dev.trivet.local: "true"}}
+            volumes: {notes: {driver: trivet}}
+            """
+                .formatted(image));
+    provider.type(
+        "docker stack deploy --resolve-image never -c %s notes; trivet volume files cat notes_notes:/first | grep ."
+            .formatted(file),
+        null);
+    steps.run();
+    provider.type("docker stack rm notes", null);
+  }
+
+  private void cloneNotes(@Nullable Duration powerCut) {
+    provider.type("trivet swarm clone notes notes-copy --yes", powerCut);
+    provider.type(
+        "cmp <(trivet volume files cat notes_notes:/first) <(trivet volume files cat notes-copy_notes:/first)",
+        null);
+    provider.type("trivet swarm clone notes notes-copy --remove --yes", null);
+  }
+
+  private void drillNotes(@Nullable Duration powerCut) {
+    provider.type(
+        "trivet swarm drill notes --backup %s %s --in app --run \"grep -x $(trivet volume files cat notes_notes:/first) /notes/first\""
+            .formatted(takeBackup().name(), repository()),
+        powerCut);
+  }
+
+  private Copy takeSnapshot(App app, @Nullable Duration powerCut) {
+    // The snapshot has the services, so they must be of one version that works.
+    var _ = operator.fix(app);
+    settle.run();
+    Copy copy = new Copy("at-" + lab.now(), lab.now(), operator.current(app));
     // A failed attempt may have taken it.
-    lab.type(
-        provider.healthyServer(),
-        "trivet volume snapshot create %s || trivet volume snapshot ls %s | grep %s"
-            .formatted(name, app.volume(), copy.name()));
+    provider.type(
+        "trivet swarm snapshot %1$s %2$s || trivet swarm snapshot %1$s --list | grep '%2$s .*Z  *saved'"
+            .formatted(app.stack(), copy.name()),
+        powerCut);
     snapshots.put(app, copy);
     return copy;
   }
@@ -81,7 +138,8 @@ final class Restores {
                 provider.healthyServer(),
                 "echo the-key-of-this-week >%s; trivet backup create -o value %s 2>backup.log || { cat backup.log; false; }"
                     .formatted(keyFile(), repository())),
-            began);
+            began,
+            null);
     backup = copy;
     return copy;
   }
@@ -94,25 +152,29 @@ final class Restores {
     return lab.directory.resolve("backup.key");
   }
 
-  private void restore(App app, boolean isFromBackup) {
+  private void restore(App app, boolean isFromBackup, @Nullable Duration powerCut) {
     if (provider.hindersCopies()) {
       provider.repair();
     }
     Copy known = isFromBackup ? backup : snapshots.get(app);
-    Copy copy = known != null ? known : isFromBackup ? takeBackup() : takeSnapshot(app);
+    Copy copy = known != null ? known : isFromBackup ? takeBackup() : takeSnapshot(app, null);
     var _ = operator.fix(app);
     // The restore would hide a write that was lost before it.
     settle.run();
     read(app);
     String source =
-        isFromBackup ? "--backup " + copy.name() + " " + repository() : "--snapshot " + copy.name();
+        isFromBackup
+            ? "--data-only --backup " + copy.name() + " " + repository()
+            : "--snapshot " + copy.name();
     try {
-      operator.whileStopped(
-          app,
-          () ->
-              lab.type(
-                  provider.healthyServer(),
-                  "trivet swarm restore --yes " + app.stack() + " " + source));
+      Runnable command =
+          () -> provider.type("trivet swarm restore --yes " + app.stack() + " " + source, powerCut);
+      Release saved = copy.release();
+      if (saved == null) {
+        operator.whileStopped(app, command);
+      } else {
+        operator.goBackTo(saved, command);
+      }
     } finally {
       discarded
           .computeIfAbsent(app.stack(), _ -> new ArrayList<>())

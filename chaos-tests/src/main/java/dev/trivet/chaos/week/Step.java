@@ -20,6 +20,9 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
   /** By its number, or by what it runs when the step begins. */
   private static final String SERVER = "([123]|db|spared|slots|leader)";
 
+  /** The server on which the command runs loses its power after so many seconds. */
+  private static final String POWER_CUT = "cut \\d{1,3}";
+
   private static final String NUMBER = " \\d{1,5}";
 
   /** The kinds of steps, each with the form of its arguments. */
@@ -29,9 +32,11 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
     SCALE(APP + " \\d"),
     REDEPLOY(APP),
     JOB(""),
-    SNAPSHOT(DATA),
+    SNAPSHOT(DATA + "( " + POWER_CUT + ")?"),
     BACKUP(""),
-    RESTORE(DATA + " (snapshot|backup)"),
+    RESTORE(DATA + " (snapshot|backup)( " + POWER_CUT + ")?"),
+    CLONE("(" + POWER_CUT + ")?"),
+    DRILL("(" + POWER_CUT + ")?"),
     UPGRADE(""),
     PRUNE(SERVER),
     RESTART_DRIVER(SERVER),
@@ -105,6 +110,11 @@ public record Step(Kind kind, List<String> arguments, @Nullable Duration pause) 
 
   App app() {
     return App.named(arguments.getFirst());
+  }
+
+  /** When the power is cut, from the start of the step's command; null for never. */
+  @Nullable Duration powerCut() {
+    return arguments.contains("cut") ? Duration.ofSeconds(number()) : null;
   }
 
   int number() {

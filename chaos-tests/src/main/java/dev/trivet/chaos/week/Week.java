@@ -70,7 +70,7 @@ public final class Week {
     convergence = new Convergence(lab, observer, records, settings.limit());
     provider = new Provider(lab, observer, causes, this::awaitServers);
     operator = new Operator(lab, provider, causes, records, settings.appImage());
-    restores = new Restores(lab, provider, operator, observer, this::settle);
+    restores = new Restores(lab, provider, operator, observer, this::settle, settings.appImage());
     status = new StatusWatch(lab, provider, operator, records);
     mistakes = new Mistakes(lab, observer, provider, operator, records, convergence, this::settle);
   }
@@ -130,7 +130,7 @@ public final class Week {
     try {
       switch (step.kind()) {
         case DEPLOY, ROLLBACK, SCALE, REDEPLOY, JOB -> operator.run(step);
-        case SNAPSHOT, BACKUP, RESTORE -> restores.run(step);
+        case SNAPSHOT, BACKUP, RESTORE, CLONE, DRILL -> restores.run(step);
         case SECOND_REPLICA, START_FIRST, REMOVE_DANGLING, SHRINK_SLOTS, SHUT_DOWN_ALL -> {
           mistakes.run(step);
           isStatusDue = true;
