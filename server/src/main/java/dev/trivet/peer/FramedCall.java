@@ -60,8 +60,7 @@ final class FramedCall<Q, A> extends ClientCall<Q, A> {
   private final PeerConnections.Cancellation connecting = new PeerConnections.Cancellation();
 
   /** What was asked before the call was open. The caller's window bounds it. */
-  @GuardedBy("this")
-  private final List<Consumer<Outlet<Q>>> early = new ArrayList<>();
+  @GuardedBy("this") private final List<Consumer<Outlet<Q>>> early = new ArrayList<>();
 
   private volatile @Nullable Outlet<Q> outlet;
   private volatile @Nullable Status cancellation;

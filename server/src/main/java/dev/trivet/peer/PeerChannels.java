@@ -45,8 +45,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
   private List<Member> others = List.of();
   private final Map<Place, ManagedChannel> open = new HashMap<>();
 
-  @GuardedBy("this")
-  private final Map<Place, PeerConnections> framed = new HashMap<>();
+  @GuardedBy("this") private final Map<Place, PeerConnections> framed = new HashMap<>();
 
   private final Context.CancellableContext lifetime = Context.ROOT.withCancellation();
   private boolean isSelfVoter;
@@ -172,8 +171,7 @@ public final class PeerChannels implements PeerNetwork, AutoCloseable {
                 FramedHandshake.hello(trust.secret(), clusterId, self, member)));
   }
 
-  @GuardedBy("this")
-  private ManagedChannel managed(Member member) {
+  @GuardedBy("this") private ManagedChannel managed(Member member) {
     if (isClosed) {
       throw new IllegalStateException("the channels are closed");
     }

@@ -46,25 +46,19 @@ public final class MessageStream implements AutoCloseable {
 
   private final Readiness socket;
 
-  @GuardedBy("this")
-  private final Transport transport;
+  @GuardedBy("this") private final Transport transport;
 
-  @GuardedBy("this")
-  private final FrameReader reader;
+  @GuardedBy("this") private final FrameReader reader;
 
-  @GuardedBy("this")
-  private final FrameWriter writer;
+  @GuardedBy("this") private final FrameWriter writer;
 
   /** The parts of the next message so far. */
-  @GuardedBy("this")
-  private ByteString received = ByteString.EMPTY;
+  @GuardedBy("this") private ByteString received = ByteString.EMPTY;
 
-  @GuardedBy("this")
-  private boolean hasInputEnded;
+  @GuardedBy("this") private boolean hasInputEnded;
 
   /** Once this is set, nothing touches the buffers, which the connection may then free. */
-  @GuardedBy("this")
-  private @Nullable IOException failure;
+  @GuardedBy("this") private @Nullable IOException failure;
 
   private volatile boolean hasBacklog;
 
@@ -106,8 +100,7 @@ public final class MessageStream implements AutoCloseable {
     flush();
   }
 
-  @GuardedBy("this")
-  private void flush() {
+  @GuardedBy("this") private void flush() {
     try {
       if (!hasBacklog && !writer.flush()) {
         hasBacklog = true;
@@ -152,8 +145,7 @@ public final class MessageStream implements AutoCloseable {
   }
 
   /** Returns whether a message or the end of the input is complete. */
-  @GuardedBy("this")
-  private boolean readMessage() throws IOException {
+  @GuardedBy("this") private boolean readMessage() throws IOException {
     try {
       for (ByteBuffer payload; (payload = reader.next(ByteBuffer::allocate)) != null; ) {
         int type = reader.type();
@@ -181,8 +173,7 @@ public final class MessageStream implements AutoCloseable {
     }
   }
 
-  @GuardedBy("this")
-  private void requireOpen() throws IOException {
+  @GuardedBy("this") private void requireOpen() throws IOException {
     if (failure != null) {
       throw failure;
     }

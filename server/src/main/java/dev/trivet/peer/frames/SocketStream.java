@@ -25,14 +25,11 @@ final class SocketStream implements FrameStream, MessageStream.Readiness, AutoCl
   private final FileDescriptor wakeUps = DetachedSocket.newEvent();
 
   /** Whether the event's counter is not zero. */
-  @GuardedBy("this")
-  private boolean isWoken;
+  @GuardedBy("this") private boolean isWoken;
 
-  @GuardedBy("this")
-  private boolean isClosed;
+  @GuardedBy("this") private boolean isClosed;
 
-  @GuardedBy("this")
-  private final ByteBuffer counter;
+  @GuardedBy("this") private final ByteBuffer counter;
 
   /** Saves a system call that would find no input. */
   private boolean isReadable;
