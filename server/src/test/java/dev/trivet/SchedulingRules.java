@@ -73,6 +73,7 @@ final class SchedulingRules {
           "Scrubber",
           "StandbyService",
           "StreamingAppender",
+          "SyncMark",
           "ThrottledDeleter",
           "WaitQueue",
           "WaitingConnections",

@@ -15,13 +15,13 @@ import dev.trivet.installer.commands.StatusReport;
 import dev.trivet.installer.commands.Upgrade;
 import dev.trivet.installer.deployment.RepositoryServices.Kind;
 import dev.trivet.proto.definitions.RecoveryFile;
+import dev.trivet.proto.definitions.StoredCommand;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -172,8 +172,13 @@ final class LostLogsIT {
       for (Kind kind : Kind.values()) {
         String command = kind.name().toLowerCase(Locale.ROOT);
         RepositorySetup setup = new RepositorySetup(session, kind);
+        StoredCommand stored =
+            StoredCommand.newBuilder()
+                .addArguments(command)
+                .putFiles("repo-key-file", "key")
+                .build();
 
-        assertThatThrownBy(() -> setup.start(List.of(command), Map.of("repo-key-file", "key")))
+        assertThatThrownBy(() -> setup.start(stored, ""))
             .hasMessageContainingAll("non-zero exit (4)", command + " finds no repository");
         setup.remove();
 

@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +40,11 @@ public final class SyncMark {
 
   private final Path log;
   private final BooleanSupplier mayMarkSegments;
-  private final ScheduledThreadPoolExecutor syncs =
-      new ScheduledThreadPoolExecutor(
-          1, Thread.ofPlatform().daemon().name("raft-sync-mark").factory());
+  private final ExecutorService syncs =
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("raft-sync-mark").factory());
+  private final Executor idleChecks =
+      CompletableFuture.delayedExecutor(IDLE_CHECK_MILLIS, TimeUnit.MILLISECONDS, syncs);
 
   /** The fsync for which the next entries wait. Confined to Ratis's log thread. */
   private Future<?> lastSync = CompletableFuture.completedFuture(null);
@@ -65,7 +69,6 @@ public final class SyncMark {
     this.log = log;
     this.mayMarkSegments = mayMarkSegments;
     this.index = MarkFiles.read(log);
-    syncs.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /**
@@ -125,7 +128,7 @@ public final class SyncMark {
   private void checkLater(FileChannel file) {
     long seen = index;
     isIdleCheckPending = true;
-    var _ = syncs.schedule(() -> syncIfIdle(file, seen), IDLE_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+    idleChecks.execute(() -> syncIfIdle(file, seen));
   }
 
   private void syncIfIdle(FileChannel file, long seen) {

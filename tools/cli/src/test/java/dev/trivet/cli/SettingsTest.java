@@ -1,7 +1,9 @@
 package dev.trivet.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.trivet.cli.settings.Settings;
 import dev.trivet.client.SmallNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -74,8 +76,9 @@ final class SettingsTest {
   void anArgumentFileInAnotherEncodingIsRejected() throws IOException {
     Path file = Files.writeString(write(""), "données", StandardCharsets.ISO_8859_1);
 
-    assertThat(use.run(Map.of(), "get", "@" + file)).isEqualTo(2);
-    assertThat(use.errors().getFirst()).contains("not UTF-8");
+    assertThatThrownBy(
+            () -> Settings.requireTextInArgumentFiles(new String[] {"serve", "@" + file}))
+        .hasMessageContaining("not UTF-8");
   }
 
   @Test
