@@ -97,7 +97,9 @@ final class IncompleteBackupIT {
     assertLost(created, "backup " + incomplete + " is incomplete");
     assertThat(created.err().lines().filter(line -> line.startsWith("lost ")))
         .containsExactly(
-            "lost file db:/dir/large", "lost blob photos/lost?forged", "lost blob photos/parts");
+            "lost file db:/dir/large",
+            "lost blob photos/lost\\x0Aforged",
+            "lost blob photos/parts");
     assertThat(status.getLast().getBackupId()).isEqualTo(incomplete);
     assertThat(status.getLast().getError()).contains("incomplete", "3 files or blobs");
     assertThat(status.getLastSuccess().getBackupId()).isEqualTo(complete);

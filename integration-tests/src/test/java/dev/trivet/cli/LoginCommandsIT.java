@@ -194,7 +194,8 @@ final class LoginCommandsIT {
         docker() { [[ $1 != stack ]] || echo shop; }
         try() { COMP_LINE=$1 COMP_POINT=${#1}; _complete_trivet_names trivet "$2"; echo "${COMPREPLY[*]}"; }
         try 'trivet volume inspect ' ''
-        try 'trivet volume snapshot rm site@m' @m try 'trivet bucket inspect p' p
+        try 'trivet volume snapshot rm site@m' '@m'
+        try 'trivet bucket inspect p' p
         try 'trivet swarm restore s' s
         try 'trivet swarm restore shop --snapshot ' ''
         """;
