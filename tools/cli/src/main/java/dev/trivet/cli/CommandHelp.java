@@ -106,7 +106,7 @@ final class CommandHelp extends Help {
     List<OptionSpec> own = new ArrayList<>();
     List<OptionSpec> connection = new ArrayList<>();
     for (OptionSpec option : commandSpec().options()) {
-      if (option.group() == null) {
+      if (option.group() == null && !option.hidden()) {
         (names.contains(option.longestName()) ? connection : own).add(option);
       }
     }

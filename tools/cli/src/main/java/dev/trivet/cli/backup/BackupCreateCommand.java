@@ -62,11 +62,8 @@ final class BackupCreateCommand extends ClientAction {
   @Option(names = "--no-encryption", description = "Allow a repository without a key.")
   private boolean mayBePlain;
 
-  @Option(
-      names = "--further-schedules",
-      paramLabel = "FILE",
-      description =
-          "With --every: run these schedules too, in turn. 'trivet swarm backup --name' writes the file.")
+  /** Schedules that run in turn with this one. {@code swarm backup --name} writes the file. */
+  @Option(names = "--further-schedules", paramLabel = "FILE", hidden = true)
   private @Nullable Path furtherSchedules;
 
   @Override

@@ -44,8 +44,7 @@ final class BackupRestoreCommand extends ClientAction {
   @Parameters(
       arity = "0..1",
       paramLabel = "ID",
-      description =
-          "An ID or its start, a time, or an address from 'volume files history'. Default, or 'latest': the newest suitable backup.")
+      description = "An ID or its start, a time, an address, or 'latest' (the default).")
   private String id = "";
 
   @Option(names = "--volume", paramLabel = "NAME", description = "Restore only this volume.")

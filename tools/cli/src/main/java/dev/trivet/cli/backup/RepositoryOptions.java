@@ -65,8 +65,7 @@ public final class RepositoryOptions {
   @Option(
       names = "--schedule",
       paramLabel = "NAME",
-      description =
-          "Instead, the repository of this schedule of 'trivet swarm backup'; the first one is 'default'.")
+      description = "Instead, that of this schedule of 'swarm backup', such as 'default'.")
   private String schedule = "";
 
   @Option(
@@ -89,10 +88,10 @@ public final class RepositoryOptions {
 
   @Option(
       names = "--repo-lock-wait",
-      paramLabel = "DURATION",
+      paramLabel = "WAIT",
       defaultValue = "1h",
       description =
-          "How long a backup or restore waits for a prune, or the reverse (default: ${DEFAULT-VALUE}).")
+          "How long to wait for a prune, or a prune for others (default: ${DEFAULT-VALUE}).")
   private String lockWait = "";
 
   @Spec(Spec.Target.MIXEE)

@@ -29,9 +29,10 @@ public final class Connection {
   @Option(
       names = "--endpoints",
       split = ",",
-      paramLabel = "HOST:PORT",
+      paramLabel = "ADDRESSES",
+      hideParamSyntax = true,
       defaultValue = "127.0.0.1:2379",
-      description = "Client addresses of the nodes (default: ${DEFAULT-VALUE}).")
+      description = "The nodes, as HOST:PORT with commas (default: ${DEFAULT-VALUE}).")
   private List<String> endpoints = List.of();
 
   @Option(

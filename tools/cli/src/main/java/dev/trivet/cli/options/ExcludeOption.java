@@ -19,8 +19,7 @@ public final class ExcludeOption implements CommandScoped {
   @Option(
       names = "--exclude",
       paramLabel = "PATTERN",
-      description =
-          "Leave out a name at any depth, such as '*.log', or with a slash a path from the top, such as '/var/cache'. Repeatable.")
+      description = "Leave out a name ('*.log') or a path from the top ('/a/b'). Repeatable.")
   private @Nullable List<String> patterns;
 
   public boolean isGiven() {

@@ -9,7 +9,8 @@ import java.util.stream.Stream;
  * name to its group. A command that no group names is listed under {@link #OTHER}.
  */
 public enum CommandGroup {
-  INSTALL("Install and run", "swarm", "demo", "serve", "volume-plugin", "csi"),
+  INSTALL(
+      "Install and run", "swarm", "demo", "serve", "volume-plugin", "csi", "completion", "version"),
   STORAGE("Volumes and buckets", "volume", "mount", "umount", "bucket", "blob"),
   OPERATE(
       "Operate and back up",
