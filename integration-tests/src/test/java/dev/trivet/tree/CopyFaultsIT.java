@@ -14,6 +14,7 @@ import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -232,6 +233,16 @@ final class CopyFaultsIT {
         .matches(volume -> volume.getName().equals("db") && !volume.getSkipsBackups());
     lab.extract("db", "back");
     assertThat(lab.describe("back", true)).isEqualTo(lab.describe("whole", true));
+  }
+
+  @Test
+  void theNextImportAlsoFinishesIfTheNodeWasDownBeyondTheLease() throws Exception {
+    interruptImport("KILL", false);
+    lab.node.stopFor(Duration.ofSeconds(6));
+
+    lab.run("volume import db ./half.tar");
+
+    assertThat(lab.run("volume ls -o value").out().lines()).containsExactly("db");
   }
 
   @Test

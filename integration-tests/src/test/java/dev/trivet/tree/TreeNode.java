@@ -9,7 +9,9 @@ import dev.trivet.node.InProcessCluster;
 import dev.trivet.state.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
 import org.awaitility.Awaitility;
 
 /** A cluster of one node in this process, whose volumes hold given trees. */
@@ -25,6 +27,13 @@ final class TreeNode implements AutoCloseable {
     client = TestClients.connect(List.of(endpoint));
     Awaitility.await()
         .until(() -> client.cluster().status().getFeatureLevel() == FeatureLevel.HIGHEST);
+  }
+
+  void stopFor(Duration outage) throws ExecutionException, InterruptedException {
+    cluster.stop("n1");
+    Thread.sleep(outage);
+    cluster.start("n1");
+    cluster.awaitStart("n1");
   }
 
   /** Fills a new volume. */

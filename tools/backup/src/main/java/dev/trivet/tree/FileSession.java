@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class FileSession implements AutoCloseable {
   static final long ROOT = InodeRules.ROOT;
 
-  private static final Duration TTL = Duration.ofSeconds(30);
+  static final Duration TTL = Duration.ofSeconds(30);
 
   private final Channel channel;
   private final ClientSession session;

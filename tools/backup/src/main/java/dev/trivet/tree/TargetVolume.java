@@ -28,8 +28,8 @@ public final class TargetVolume implements AutoCloseable {
   private static final int MAX_NAME_CHARS = 255;
   private static final Duration LEASE = Duration.ofSeconds(5);
 
-  /** For the lease of an earlier run that was killed. */
-  private static final Duration WAIT = LEASE.multipliedBy(3);
+  /** For the lease of an earlier run that was killed. An outage extends it to the whole TTL. */
+  private static final Duration WAIT = FileSession.TTL.plus(LEASE.multipliedBy(3));
 
   private final TrivetClient client;
   private final String name;
