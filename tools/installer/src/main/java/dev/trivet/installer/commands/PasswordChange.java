@@ -93,7 +93,10 @@ public final class PasswordChange {
     removeBefore(Secrets.ROOT_PASSWORD, secret);
   }
 
-  /** A driver keeps the password that last worked, so the drivers get the new one first. */
+  /**
+   * The new drivers start first, while the old ones serve. They take over once their password is in
+   * force.
+   */
   private void ofDriver(String user, Service agent) {
     if (agent.secret(DRIVER_FILE).isEmpty()) {
       throw ErrorCode.CHECK_FAILED.exception(
@@ -120,7 +123,7 @@ public final class PasswordChange {
         .change(
             "give the volume drivers the new password",
             () -> session.swarm().update(Deployment.AGENT, secrets.using(DRIVER_FILE, secret)));
-    drivers.await(_ -> true);
+    drivers.awaitStart();
     try (ClusterConnection cluster = connect(credentials)) {
       session.progress().say("change the password of the user " + user);
       session
@@ -132,6 +135,7 @@ public final class PasswordChange {
                 cluster.client().access().changePassword(user, password);
               });
     }
+    drivers.await(_ -> true);
     removeBefore(Secrets.DRIVER_PASSWORD, secret);
   }
 

@@ -144,20 +144,35 @@ public final class Drivers {
 
   /** Waits until the driver serves on these servers, and reports where an old one still does. */
   public void await(Predicate<Server> servers) {
+    await("the volume drivers are ready", servers, Drivers::isServing)
+        .forEach(
+            (server, state) -> session.progress().say("volume driver on " + server + ": " + state));
+  }
+
+  private Map<Server, String> await(
+      String goal, Predicate<Server> servers, Predicate<String> isReached) {
     Map<Server, String> states = new LinkedHashMap<>();
     session
         .progress()
         .await(
-            "the volume drivers are ready",
+            goal,
             () -> {
               states.clear();
               states.putAll(states());
               return states.entrySet().stream()
-                  .filter(state -> servers.test(state.getKey()) && !isServing(state.getValue()))
+                  .filter(state -> servers.test(state.getKey()) && !isReached.test(state.getValue()))
                   .map(state -> state.getKey() + ": " + state.getValue())
                   .toList();
             });
-    states.forEach(
-        (server, state) -> session.progress().say("volume driver on " + server + ": " + state));
+    return states;
+  }
+
+  /** Waits until each server has a driver with the agent's settings. It may be unable to log in. */
+  public void awaitStart() {
+    var _ = await("the new volume drivers have started", _ -> true, Drivers::hasStarted);
+  }
+
+  static boolean hasStarted(String state) {
+    return isServing(state) || state.contains("until the new one takes over");
   }
 }

@@ -27,6 +27,16 @@ final class DriversTest {
         .isEqualTo(Drivers.READY);
   }
 
+  @Test
+  void aDriverThatWaitsToTakeOverHasStartedButDoesNotServe() {
+    String state = stateAfter(ANNOUNCED + ", but with older settings until the new one takes over");
+
+    assertThat(Drivers.hasStarted(state)).isTrue();
+    assertThat(Drivers.isServing(state)).isFalse();
+    assertThat(Drivers.hasStarted(stateAfter("replacing the driver: its settings changed")))
+        .isFalse();
+  }
+
   private static String stateAfter(String... messages) {
     return Drivers.stateFromLog(
         Stream.of(messages).map(message -> "volume-agent: " + message).toList(), true);
