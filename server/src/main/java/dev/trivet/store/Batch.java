@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -248,6 +250,14 @@ public final class Batch implements Rows {
   @Override
   public Cursor scanBackward(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
     return merged(table, fromInclusive, toExclusive, true);
+  }
+
+  /** In their order. No other table has a changed row. */
+  Set<Table> touchedTables() {
+    Set<Table> tables = EnumSet.noneOf(Table.class);
+    tables.addAll(cells.keySet());
+    tables.addAll(inserted.keySet());
+    return tables;
   }
 
   /** Visits each changed row of a table once. */

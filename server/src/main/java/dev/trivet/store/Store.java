@@ -136,7 +136,7 @@ public final class Store implements AutoCloseable {
     RowHash.Sum sum = new RowHash.Sum(writtenHash);
     try (OpenTables.Writes writes = target.begin();
         RowCounts.Update counts = missing.begin(this::isMissing)) {
-      for (Table table : Table.values()) {
+      for (Table table : batch.touchedTables()) {
         batch.forEachChanged(
             table,
             (key, before, now) -> {

@@ -35,9 +35,15 @@ public final class StoredCredentials implements Credentials {
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
   private static final int MAX_CHECKED = 10_000;
+  private static final int MAX_DERIVED = 1_000;
 
   private final Cache<String, Boolean> checked =
       CacheBuilder.newBuilder().maximumSize(MAX_CHECKED).expireAfterWrite(CHECK_INTERVAL).build();
+
+  /** Deriving a secret key costs as much as checking a signature. */
+  private final Cache<AccessKeyRecord, Credential> derived =
+      CacheBuilder.newBuilder().maximumSize(MAX_DERIVED).build();
+
   private final InstantSource clock;
   private final CommandLog log;
   private final Store store;
@@ -58,13 +64,14 @@ public final class StoredCredentials implements Credentials {
       Calls.awaitBarrier(log.readBarrier());
       key = findLocally(accessKeyId);
     }
-    if (key == null) {
-      return null;
-    }
+    return key == null ? null : derived.asMap().computeIfAbsent(key, this::credentialOf);
+  }
+
+  private Credential credentialOf(AccessKeyRecord key) {
     CreateAccessKeyRequest settings = key.getSettings();
     KeyScope scope = KeyScope.of(key);
     return new Credential(
-        new Identity(settings.getUser(), accessKeyId, scope, key.getEncryptedSecret()),
+        new Identity(settings.getUser(), key.getId(), scope, key.getEncryptedSecret()),
         secretKeys.secretKeyOf(key));
   }
 

@@ -41,7 +41,7 @@ public final class CommandGate {
       Command command,
       Supplier<CompletableFuture<Long>> barrier,
       Function<Command, CompletableFuture<Committed>> next) {
-    return FeatureLevel.requiredBy(command) <= level()
+    return allows(command)
         ? check(command, next)
         : RaftFailures.unwrapped(barrier.get().thenCompose(_ -> check(command, next)));
   }
@@ -64,9 +64,14 @@ public final class CommandGate {
     } catch (TrivetException rejection) {
       return CompletableFuture.failedFuture(rejection);
     }
-    int required = FeatureLevel.requiredBy(known);
-    return required > level()
-        ? CompletableFuture.failedFuture(FeatureLevel.tooLow(required, level()))
-        : next.apply(known);
+    return allows(known)
+        ? next.apply(known)
+        : CompletableFuture.failedFuture(
+            FeatureLevel.tooLow(FeatureLevel.requiredBy(known), level()));
+  }
+
+  private boolean allows(Command command) {
+    int level = level();
+    return level >= FeatureLevel.HIGHEST || FeatureLevel.requiredBy(command) <= level;
   }
 }
