@@ -50,8 +50,8 @@ final class ImageEntrypointIT {
     assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=quick"), print, "serve"))
         .contains("-XX:TieredStopAtLevel=1");
     assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=optimizing"), print, "volume-plugin"))
-        .contains("-XX:+UseG1GC")
-        .doesNotContain("TieredStopAtLevel");
+        .contains("-XX:+UseG1GC", "-XX:Tier3InvocationThreshold=20")
+        .doesNotContain("TieredStopAtLevel", "Unrecognized");
     assertThat(run(List.of("env", "TRIVET_JVM_COMPILER=fast"), print, "serve"))
         .contains("must be auto, quick or optimizing, not 'fast'");
   }

@@ -7,8 +7,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The JVM flags for a small server, and when they apply. The launcher and the image's entry point
- * make the same choice, and read the same flags from {@code deploy/jvm/quick.args}.
+ * The compilers' flags for a small server and for a large one. The launcher and the image's entry
+ * point make the same choice, and read the same flags from {@code deploy/jvm}.
  */
 public final class QuickCompiler {
   /** The setting that overrides the choice: {@code quick}, {@code optimizing} or {@code auto}. */
@@ -17,13 +17,24 @@ public final class QuickCompiler {
   static final List<String> FLAGS =
       List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=0.1");
 
+  static final List<String> OPTIMIZING_FLAGS =
+      List.of(
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:Tier0ProfileDelayFactor=1",
+          "-XX:Tier0InvokeNotifyFreqLog=4",
+          "-XX:Tier0BackedgeNotifyFreqLog=7",
+          "-XX:Tier3InvocationThreshold=20",
+          "-XX:Tier3MinInvocationThreshold=10",
+          "-XX:Tier3CompileThreshold=200",
+          "-XX:Tier3BackEdgeThreshold=6000");
+
   /** A server with more cores has some to spare for the optimizing compiler. */
   private static final int MAX_CORES = 4;
 
   private QuickCompiler() {}
 
   /**
-   * The flags for a node or mount that this process starts; none on a large server.
+   * The flags for a node or mount that this process starts.
    *
    * @throws dev.trivet.errors.TrivetException INVALID_ARGUMENT if the setting has another value
    */
@@ -35,8 +46,8 @@ public final class QuickCompiler {
   static List<String> flags(String setting, int cores) {
     return switch (setting) {
       case "quick" -> FLAGS;
-      case "optimizing" -> List.of();
-      case "auto", "" -> cores <= MAX_CORES ? FLAGS : List.of();
+      case "optimizing" -> OPTIMIZING_FLAGS;
+      case "auto", "" -> cores <= MAX_CORES ? FLAGS : OPTIMIZING_FLAGS;
       default ->
           throw ErrorCode.INVALID_ARGUMENT.exception(
               "%s must be auto, quick or optimizing, not '%s'".formatted(VARIABLE, setting));
@@ -44,8 +55,8 @@ public final class QuickCompiler {
   }
 
   /**
-   * Replaces this JVM by one without these flags. Returns if it has none, or if that fails, because
-   * a slow process is better than none.
+   * Replaces this JVM by one without a small server's flags. Returns if it has none, or if that
+   * fails, because a slow process is better than none.
    */
   static void maybeRestartWithout() {
     try {

@@ -16,14 +16,17 @@ final class QuickCompilerTest {
     assertThat(Files.readAllLines(Path.of("../../deploy/jvm/quick.args")))
         .filteredOn(line -> line.startsWith("-"))
         .isEqualTo(QuickCompiler.FLAGS);
+    assertThat(Files.readAllLines(Path.of("../../deploy/jvm/optimizing.args")))
+        .filteredOn(line -> line.startsWith("-"))
+        .isEqualTo(QuickCompiler.OPTIMIZING_FLAGS);
   }
 
   @Test
   void theCoresDecideUnlessTheSettingDoes() {
     assertThat(QuickCompiler.flags("", 4)).isEqualTo(QuickCompiler.FLAGS);
-    assertThat(QuickCompiler.flags("auto", 5)).isEmpty();
+    assertThat(QuickCompiler.flags("auto", 5)).isEqualTo(QuickCompiler.OPTIMIZING_FLAGS);
     assertThat(QuickCompiler.flags("quick", 64)).isEqualTo(QuickCompiler.FLAGS);
-    assertThat(QuickCompiler.flags("optimizing", 1)).isEmpty();
+    assertThat(QuickCompiler.flags("optimizing", 1)).isEqualTo(QuickCompiler.OPTIMIZING_FLAGS);
     assertThatThrownBy(() -> QuickCompiler.flags("fast", 1)).hasMessageContaining("not 'fast'");
   }
 
