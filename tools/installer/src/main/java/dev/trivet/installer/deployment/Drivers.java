@@ -160,7 +160,8 @@ public final class Drivers {
               states.clear();
               states.putAll(states());
               return states.entrySet().stream()
-                  .filter(state -> servers.test(state.getKey()) && !isReached.test(state.getValue()))
+                  .filter(
+                      state -> servers.test(state.getKey()) && !isReached.test(state.getValue()))
                   .map(state -> state.getKey() + ": " + state.getValue())
                   .toList();
             });
